@@ -70,10 +70,11 @@ export function dashboardServer(
   app.removeContentTypeParser('text/plain');
   app.addHook('onRoute', onRoute);
   guard(app, options);
-  // What no body is of has no meaning: many clients name a type all the same.
-  app.addHook('onRequest', async ({ headers }) => {
+  // Many clients name a content type for a request without a body.
+  app.addHook('onRequest', ({ headers }, _reply, done) => {
     const { 'content-length': length = '0', 'transfer-encoding': encoding } = headers;
     if (length === '0' && encoding === undefined) delete headers['content-type'];
+    done();
   });
   app.get('/:token', (_request, reply) => reply.redirect(`/${token}/`, 308));
   app.register(
