@@ -23,7 +23,7 @@ const lost: Failure = { name: 'Put queue/0', count: 1, kind: 'answer-lost' };
 
 function seenOf(given: Partial<Seen> = {}): Seen {
   const request = { text: lost.name, name: lost.name, count: 1, answer: 'taken' };
-  return { at: 386, ...request, sort: 'write', parts: [], leases: 0, isV2: false, ...given };
+  return { at: 386, ...request, sort: 'write', parts: [], ...given };
 }
 
 function attempt(code: number, given: Partial<Attempt> = {}): Attempt {

@@ -1,14 +1,16 @@
 // Stands between a program and its store, and lets one request fail in one way.
-export { Witness } from './witness.js';
-export { LinkWitness } from './link-witness.js';
-export type { LocalEnd } from './local-end.js';
-export { WitnessError } from './links/address.js';
-export type { Tls } from './links/member-proxy.js';
-export { FaithfulProxy, FaithfulProxy as SideDoor } from './faithful-proxy.js';
+export { Witness } from './etcd/witness.js';
+export { LinkWitness } from './etcd/link-witness.js';
+export type { LocalEnd } from './etcd/local-end.js';
+export { WitnessError } from './etcd/links/address.js';
+export type { Tls } from './etcd/links/member-proxy.js';
+export { FaithfulProxy, FaithfulProxy as SideDoor } from './etcd/faithful-proxy.js';
 export { learn } from './names/vocabulary.js';
 export type { NextFailure } from './run/awaited-failures.js';
 export { outageMs } from './run/run.js';
 export type { Vocabulary } from './names/vocabulary.js';
 export { haveCommonKeys } from './names/key-ranges.js';
-export { casesOf, classOf, racesOf, similarCasesOf } from './names/cases.js';
+export { casesOf, racesOf, similarCasesOf } from './etcd/names/cases.js';
+export type { EtcdSeen } from './etcd/names/seen.js';
+export { classOf } from './names/seen.js';
 export type { Failure, FailureKind, Seen, Sort } from './names/seen.js';

@@ -1,6 +1,6 @@
 // The addresses of a cluster that has several members.
 import { expect, it } from 'vitest';
-import { Disguise } from '../src/calls/disguise.js';
+import { Disguise } from '../src/etcd/calls/disguise.js';
 
 const members = ['http://127.0.0.1:2379', 'http://10.0.0.2:2379', 'http://10.0.0.3:2379'];
 const urls = ['http://127.0.0.1:1', 'http://127.0.0.1:2', 'http://127.0.0.1:3'];

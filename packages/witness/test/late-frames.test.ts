@@ -4,12 +4,12 @@ import { rpcs } from '@corral/etcd3';
 import { clientPreface, frameOf, frameType, headerFrames, numberFrame } from '@corral/grpc/http2';
 import { systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { Disguise } from '../src/calls/disguise.js';
-import { Http2Link } from '../src/links/http2-link.js';
+import { Disguise } from '../src/etcd/calls/disguise.js';
+import { Http2Link } from '../src/etcd/links/http2-link.js';
 import { framed } from '@corral/grpc/messages';
-import type { Pair } from '../src/links/pair.js';
-import { Run } from '../src/run/run.js';
-import { Store } from '../src/run/store.js';
+import type { Pair } from '../src/etcd/links/pair.js';
+import { EtcdRun } from '../src/etcd/run/run.js';
+import { Store } from '../src/etcd/run/store.js';
 
 it('what a member sends of a call that was failed never reaches the client', () => {
   const [client, member] = [new EventEmitter(), new EventEmitter()];
@@ -19,7 +19,7 @@ it('what a member sends of a call that was failed never reaches the client', () 
   };
   const pair = { client, member, send, destroy: () => undefined } as unknown as Pair;
   const failure = { name: 'Put a', count: 1, kind: 'refused' } as const;
-  const run = new Run(
+  const run = new EtcdRun(
     systemClock,
     new Store(
       () => [],

@@ -1,7 +1,7 @@
 // The names of requests, and the cases that come of them.
 import { expect, it } from 'vitest';
 import { casesOf, learn, racesOf, similarCasesOf } from '../src/index.js';
-import type { Seen, Sort } from '../src/index.js';
+import type { EtcdSeen as Seen, Sort } from '../src/index.js';
 import { oneKey } from '../src/names/key-ranges.js';
 
 /** What was seen of requests whose keys stand between backquotes. */

@@ -2,11 +2,11 @@
 import { EventEmitter } from 'node:events';
 import { systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { Disguise } from '../src/calls/disguise.js';
-import { Http1Link } from '../src/links/http1-link.js';
-import type { Pair } from '../src/links/pair.js';
-import { Run } from '../src/run/run.js';
-import { Store } from '../src/run/store.js';
+import { Disguise } from '../src/etcd/calls/disguise.js';
+import { Http1Link } from '../src/etcd/links/http1-link.js';
+import type { Pair } from '../src/etcd/links/pair.js';
+import { EtcdRun } from '../src/etcd/run/run.js';
+import { Store } from '../src/etcd/run/store.js';
 
 it('what comes with the word that agrees to a WebSocket, and behind it, passes as it is', () => {
   const [client, member] = [new EventEmitter(), new EventEmitter()];
@@ -18,7 +18,7 @@ it('what comes with the word that agrees to a WebSocket, and behind it, passes a
     heard.set(to, `${heard.get(to)}${Buffer.from(bytes).toString('latin1')}`);
   };
   const pair = { client, member, send, destroy: () => undefined } as unknown as Pair;
-  const run = new Run(
+  const run = new EtcdRun(
     systemClock,
     new Store(
       () => [],

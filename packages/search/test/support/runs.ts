@@ -31,8 +31,6 @@ export function runOf(text: string, given: Partial<Attempt> = {}): Attempt {
       answer,
       sort,
       parts: [],
-      leases: 0,
-      isV2: false,
       keys,
       ...(client === undefined ? {} : { client }),
       ...(failure === undefined ? {} : { failure: failure as FailureKind }),

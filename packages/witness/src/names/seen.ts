@@ -27,9 +27,6 @@ export type Failure = {
   readonly withinMs?: number;
 };
 
-/** The answer to a request whose condition was not met. */
-export const conditionUnmet = 'condition did not hold';
-
 /** `watch` is the request that begins one, `event` what it brings. */
 export type Sort = 'read' | 'write' | 'watch' | 'event' | 'renewal';
 
@@ -39,11 +36,11 @@ export type Seen = {
   readonly at: number;
   /** With its real keys: `Txn: if queue/0 is unchanged: delete queue/0`. */
   readonly text: string;
-  /** What the store said in a few words: `condition did not hold`, `refused: ...`. Undefined while it has no answer. */
+  /** What the server said in a few words: `condition did not hold`, `refused: ...`. Undefined while it has no answer. */
   readonly answer: string | undefined;
   /** The failure that hit it. */
   readonly failure?: FailureKind;
-  /** Why a failure could not be brought about: leases stayed, or the store was not compacted. */
+  /** Why a failure could not be brought about. */
   readonly problem?: string;
   /** Without what changes from run to run, as far as the vocabulary of the run knows that. */
   readonly name: string;
@@ -52,18 +49,19 @@ export type Seen = {
   readonly sort: Sort;
   /** The name before a vocabulary: words and keys in turn. */
   readonly parts: Parts;
-  /** How many leases the program held then. */
-  readonly leases: number;
   /** A letter for each client of the run, in the order in which they came. */
   readonly client?: string;
   /** The command line of its process. */
   readonly process?: string;
   /** That process, or one that has started it, may be killed: it has the word that was asked for. */
   readonly isKillable?: boolean;
-  /** It came over the v2 API, whose events cannot be compacted away. */
-  readonly isV2: boolean;
   /** What it may change, or reads where it changes nothing. */
   readonly keys?: readonly KeyRange[];
   /** What it has changed. */
   readonly wrote?: readonly KeyRange[];
 };
+
+/** The same for requests that differ in digits alone. */
+export function classOf({ sort, parts }: Pick<Seen, 'sort' | 'parts'>): string {
+  return `${sort} ${parts.join('').replace(/\d+/g, '*')}`;
+}

@@ -1,6 +1,6 @@
 // The clients of a run: a letter for each, and the process that dies for `killed-before` and `killed-after`.
-import { processesBehind } from './processes.js';
-import type { Ports, Process } from './processes.js';
+import { processesBehind } from '../machine/processes.js';
+import type { Ports, Process } from '../machine/processes.js';
 
 /** A connection of a client, to one of the members. */
 export interface Connection {
@@ -19,21 +19,24 @@ export type Client = {
   readonly victims?: readonly number[];
 };
 
-/** A shell script speaks through one of them for each request. */
-const etcdctl = /(^|\/)etcdctl(\.js)?$/;
 /** Tests whose clients live in the process of their runner would end with it, and tell nothing. */
 const testRunner =
   /(^|[\s/])(py\.?test|unittest|vitest|jest|mocha|ava|tap|tox|ctest|gradle|surefire)\b|junit|\s--test\b|\.test(\s|$)|\.(test|spec)\.\w+|(^|[\s/])test_\w+\.py|_test\.py/i;
 
 export class Clients {
+  readonly #tool: RegExp;
   readonly #word: string | undefined;
   readonly #known = new Map<Connection, Client>();
   /** Those of a process to one member, which are of different clients. */
   readonly #places = new Map<string, (Connection | undefined)[]>();
   readonly #letters = new Map<string, string>();
 
-  /** Processes with that word in their command line may be killed. */
-  constructor(word?: string) {
+  /**
+   * A shell script speaks through a program of the name `tool` for each request. Processes with `word` in their command
+   * line may be killed.
+   */
+  constructor(tool: RegExp, word?: string) {
+    this.#tool = tool;
     this.#word = word;
   }
 
@@ -45,7 +48,7 @@ export class Clients {
     if (known !== undefined) return known;
     const processes = processesBehind(connection.ports);
     const owner = processes.find(
-      ({ words }) => !words.slice(0, 2).some((one) => etcdctl.test(one)),
+      ({ words }) => !words.slice(0, 2).some((one) => this.#tool.test(one)),
     );
     const place = this.#placeOf(connection, owner?.pid);
     const letter = this.#letters.get(place) ?? letterOf(this.#letters.size);

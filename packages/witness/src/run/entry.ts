@@ -14,8 +14,11 @@ export type Request = {
   readonly phrase: Phrase;
   readonly sort: Sort;
   readonly asker: Asker;
-  readonly isV2?: boolean;
   readonly keys?: readonly KeyRange[];
+  /** For its name, where that is to hide more than a vocabulary does; default: those of `phrase`. */
+  readonly parts?: Parts;
+  /** Noted beside it: what only its protocol has. */
+  readonly facts?: object;
 };
 
 /** An entry of what was seen; its answer comes later. */
@@ -29,8 +32,6 @@ export class Entry implements Seen {
   readonly count: number;
   readonly sort: Sort;
   readonly parts: Parts;
-  readonly leases: number;
-  readonly isV2: boolean;
   readonly keys: readonly KeyRange[];
   declare readonly client?: string;
   declare readonly process?: string;
@@ -44,8 +45,6 @@ export class Entry implements Seen {
     this.count = seen.count;
     this.sort = seen.sort;
     this.parts = seen.parts;
-    this.leases = seen.leases;
-    this.isV2 = seen.isV2;
     this.keys = seen.keys ?? [];
     if (client === undefined) return;
     this.client = client.letter;

@@ -1,7 +1,7 @@
-// One run of the program: what has passed, and the request that its failure hits.
+// One run of the program: what has passed, and the request that its failure hits. Each protocol adds what its own
+// failures need.
 import { errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { withKeys } from '../names/phrase.js';
 import type { KeyRange } from '../names/key-ranges.js';
 import type { Vocabulary } from '../names/vocabulary.js';
 import { Names } from '../names/vocabulary.js';
@@ -12,11 +12,9 @@ import { Clients } from './clients.js';
 import { Deaths } from './deaths.js';
 import { Entry } from './entry.js';
 import type { Asker, Request } from './entry.js';
-import { Leases } from './leases.js';
 import { Overtaking } from './overtaking.js';
-import type { Store } from './store.js';
 
-/** For how long a store has no leader, or is not there yet. */
+/** For how long a server has no leader, or is not there. */
 export const outageMs = 2_000;
 const overtakenWithinMs = 2_000;
 
@@ -32,12 +30,10 @@ export type RunOptions = {
   readonly clients?: { readonly kill?: string | undefined };
 };
 
-export class Run {
+export abstract class Run {
   readonly seen: Entry[] = [];
   readonly #isNoted: boolean;
-  readonly leases: Leases;
-  readonly store: Store;
-  readonly #clock: Clock;
+  protected readonly clock: Clock;
   readonly #begun: number;
   readonly #names: Names;
   readonly #counts = new Map<string, number>();
@@ -47,18 +43,16 @@ export class Run {
   readonly #deaths: Deaths;
   /** Requests that a failure has hit and whose answer is still to come, with what tells that it is there. */
   readonly #unanswered = new Map<Entry, () => void>();
-  #leaderlessUntil = -Infinity;
 
-  constructor(clock: Clock, store: Store, run: RunOptions = {}) {
-    this.#clock = clock;
+  /** `tool` is the name of the program through which shell scripts speak this protocol. */
+  constructor(clock: Clock, tool: RegExp, run: RunOptions) {
+    this.clock = clock;
     this.#begun = clock.now();
-    this.store = store;
-    this.leases = new Leases(store);
     this.#overtaking = new Overtaking(clock);
     this.#names = new Names(run.vocabulary);
     this.#awaited = new AwaitedFailures(run.failure);
     this.#isNoted = run.isNoted ?? true;
-    this.#clients = run.clients && new Clients(run.clients.kill);
+    this.#clients = run.clients && new Clients(tool, run.clients.kill);
     this.#deaths = new Deaths(this.#clients);
   }
 
@@ -68,8 +62,7 @@ export class Run {
       !this.#isNoted &&
       this.#awaited.isEmpty &&
       this.#overtaking.isEmpty &&
-      this.#unanswered.size === 0 &&
-      this.#clock.now() >= this.#leaderlessUntil
+      this.#unanswered.size === 0
     );
   }
 
@@ -80,7 +73,7 @@ export class Run {
 
   /** Notes what is about to pass, and says what is to happen to it instead. */
   pass(request: Request): [entry: Entry, verdict?: Verdict] {
-    const now = this.#clock.now();
+    const now = this.clock.now();
     if (this.isIdle) return [unnoted(request)];
     const entry = this.#entryOf(request, now);
     const awaited = this.#awaited.take(entry);
@@ -103,8 +96,7 @@ export class Run {
     const isAnswered =
       (entry.sort === 'read' || entry.sort === 'write') &&
       (kind === 'answer-lost' || ready !== undefined);
-    const isCompacted = kind === 'watch-compacted' && entry.sort === 'event' && !entry.isV2;
-    if (!isAnswered && !isCompacted) {
+    if (!isAnswered && !this.isSettledLater(entry, kind)) {
       tell();
       return;
     }
@@ -118,15 +110,15 @@ export class Run {
     this.#unanswered.delete(entry);
   }
 
-  #entryOf({ phrase, sort, asker, isV2 = false, keys = [] }: Request, now: number): Entry {
-    const parts = withKeys(phrase.parts, (key) => this.leases.hide(key));
+  #entryOf(request: Request, now: number): Entry {
+    const { phrase, sort, asker, keys = [], parts = phrase.parts, facts } = request;
     const name = this.#names.nameOf(parts);
     const count = (this.#counts.get(name) ?? 0) + 1;
     const text = phrase.parts.join('');
-    const leases = this.leases.size;
     const at = now - this.#begun;
     const client = this.#clients?.of(asker.connection);
-    const entry = new Entry({ at, text, name, count, sort, parts, leases, isV2, keys }, client);
+    const entry = new Entry({ at, text, name, count, sort, parts, keys }, client);
+    Object.assign(entry, facts);
     if (this.#isNoted) {
       this.#counts.set(name, count);
       this.seen.push(entry);
@@ -139,10 +131,7 @@ export class Run {
     asker: Asker,
     awaited: Pick<Failure, 'kind' | 'withinMs'> | undefined,
   ): Verdict | undefined {
-    const now = this.#clock.now();
-    if (awaited?.kind === 'no-leader') this.#leaderlessUntil = now + outageMs;
-    const isLeaderless = now < this.#leaderlessUntil && entry.sort !== 'event';
-    const kind = awaited?.kind ?? (isLeaderless ? 'no-leader' : undefined);
+    const kind = awaited?.kind ?? this.lasting(entry);
     if (kind === undefined) return undefined;
     if (kind === 'overtaken') {
       return { kind, ready: this.#letOvertake(entry, asker, awaited?.withinMs) };
@@ -151,7 +140,7 @@ export class Run {
       return this.#deaths.doom(kind, entry, asker.connection) ? { kind } : undefined;
     }
     entry.failure = kind;
-    const ready = this.#prepare(kind, asker)?.catch((error: unknown) => {
+    const ready = this.prepare(kind, entry, asker)?.catch((error: unknown) => {
       entry.problem = errorMessage(error);
       delete entry.failure;
     });
@@ -174,7 +163,7 @@ export class Run {
     this.#overtaking.givenUp(entry);
   }
 
-  /** The store has changed these keys. */
+  /** The server has changed these keys. */
   written(entry: Entry | undefined, keys: readonly KeyRange[]): Verdict | undefined {
     if (entry !== undefined) entry.wrote = keys;
     this.#overtaking.written(keys);
@@ -182,25 +171,20 @@ export class Run {
     return { kind: 'killed-after' };
   }
 
-  /** Holds an event back until no watch can get it any more. */
-  compact(entry: Entry, revision: number, token: string | undefined): Verdict {
-    const compacted = this.store.compactPast(revision, token);
-    const ready = compacted
-      .catch((error: unknown) => {
-        entry.problem = errorMessage(error);
-        entry.failure = 'watch-ended';
-      })
-      .then(() => this.settled(entry));
-    return { kind: 'watch-compacted', ready };
-  }
+  /** A failure that began with an earlier request, and hits this one, too. */
+  protected abstract lasting(entry: Entry): FailureKind | undefined;
 
-  /** Done to the store before the request goes on. */
-  #prepare(failure: FailureKind, { token, connection }: Asker): Promise<unknown> | undefined {
-    if (failure === 'lease-expired') return this.leases.expire(token);
-    return failure === 'leader-killed' ? this.store.killLeader(connection.url) : undefined;
-  }
+  /** Begins a failure. The request goes on when the result has resolved; where it rejects, there was no failure. */
+  protected abstract prepare(
+    kind: FailureKind,
+    entry: Entry,
+    asker: Asker,
+  ): Promise<unknown> | undefined;
+
+  /** The outcome of that failure is known only when `settled` is called. */
+  protected abstract isSettledLater(entry: Entry, kind: FailureKind | undefined): boolean;
 }
 
 function unnoted({ phrase: { parts }, sort }: Request): Entry {
-  return new Entry({ at: 0, text: '', name: '', count: 0, sort, parts, leases: 0, isV2: false });
+  return new Entry({ at: 0, text: '', name: '', count: 0, sort, parts });
 }

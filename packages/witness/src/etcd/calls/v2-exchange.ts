@@ -1,15 +1,16 @@
 // A request about keys over the v2 API, and the events of one that waits for them.
-import { oneKey } from '../names/key-ranges.js';
-import type { KeyRange } from '../names/key-ranges.js';
+import { oneKey } from '../../names/key-ranges.js';
+import type { KeyRange } from '../../names/key-ranges.js';
 import { refusalOf } from '../names/v3-answers.js';
-import { Phrase } from '../names/phrase.js';
-import type { Entry } from '../run/entry.js';
-import type { Run, Verdict } from '../run/run.js';
+import { Phrase } from '../../names/phrase.js';
+import type { Entry } from '../../run/entry.js';
+import type { Verdict } from '../../run/run.js';
+import type { EtcdRun } from '../run/run.js';
 import { conditionUnmet } from '../names/seen.js';
-import type { Sort } from '../names/seen.js';
+import type { Sort } from '../../names/seen.js';
 import { Lines } from './exchange.js';
 import type { Exchange, RequestLine } from './exchange.js';
-import { readable } from './readable.js';
+import { readable } from '../../machine/readable.js';
 
 type Answer = {
   readonly action?: string;
@@ -27,14 +28,14 @@ export class V2Exchange implements Exchange {
   readonly rewrite = undefined;
   readonly refusal = v2Refusal;
   readonly #line: RequestLine;
-  readonly #run: Run;
+  readonly #run: EtcdRun;
   readonly #key: string;
   readonly #body: Buffer[] = [];
   readonly #lines = new Lines();
   #entry: Entry | undefined;
   #isWatch = false;
 
-  constructor(line: RequestLine, run: Run) {
+  constructor(line: RequestLine, run: EtcdRun) {
     this.#line = line;
     this.#run = run;
     this.#key = bytesOfPath(line.url.pathname.slice(keysPath.length + 1));

@@ -8,7 +8,7 @@ import type { Clock } from '@corral/kit';
 import { blockPortsMax, systemErrorCode } from '@corral/kit';
 import type { Address } from './address.js';
 import { Pair } from './pair.js';
-import { nextPort } from './ports.js';
+import { nextPort } from '../../machine/ports.js';
 
 const host = '127.0.0.1';
 /** How often a member that is down is asked. */

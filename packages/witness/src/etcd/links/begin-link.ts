@@ -1,6 +1,6 @@
 // Tells by the first bytes of a connection which protocol it speaks.
 import type { Disguise } from '../calls/disguise.js';
-import type { Run } from '../run/run.js';
+import type { EtcdRun } from '../run/run.js';
 import { Http1Link } from './http1-link.js';
 import { Http2Link } from './http2-link.js';
 import type { Pair } from './pair.js';
@@ -8,7 +8,7 @@ import type { Pair } from './pair.js';
 /** With it begins what every client of HTTP/2 says first, and no method of HTTP/1.1. */
 const beginning = 'PRI';
 
-export function beginLink(pair: Pair, run: Run, disguise: Disguise): void {
+export function beginLink(pair: Pair, run: EtcdRun, disguise: Disguise): void {
   const { client } = pair;
   let begun = Buffer.alloc(0);
   const onData = (chunk: Buffer): void => {

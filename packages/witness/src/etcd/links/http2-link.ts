@@ -17,9 +17,10 @@ import {
   writeStreamId,
 } from '@corral/grpc/http2';
 import { callOf } from '../calls/call.js';
-import { readable } from '../calls/readable.js';
-import type { FailureKind } from '../names/seen.js';
-import type { Run, Verdict } from '../run/run.js';
+import { readable } from '../../machine/readable.js';
+import type { FailureKind } from '../../names/seen.js';
+import type { Verdict } from '../../run/run.js';
+import type { EtcdRun } from '../run/run.js';
 import { GrpcStream } from './grpc-stream.js';
 import { HeaderBlocks, tableBytesMax, valueOf } from './header-blocks.js';
 import type { Block } from './header-blocks.js';
@@ -49,7 +50,7 @@ type Frame = {
 
 export class Http2Link {
   readonly #pair: Pair;
-  readonly #run: Run;
+  readonly #run: EtcdRun;
   readonly #disguise: Disguise;
   readonly #fromClient = new HeaderBlocks();
   readonly #fromMember = new HeaderBlocks();
@@ -60,7 +61,7 @@ export class Http2Link {
   /** Bytes that the client got beyond those of the member, who must not hear of them. */
   #unasked = 0;
 
-  constructor(pair: Pair, run: Run, disguise: Disguise) {
+  constructor(pair: Pair, run: EtcdRun, disguise: Disguise) {
     this.#pair = pair;
     this.#run = run;
     this.#disguise = disguise;

@@ -5,7 +5,7 @@ import { frameFlag, frameOf, frameType } from '@corral/grpc/http2';
 import { Messages, framed } from '@corral/grpc/messages';
 import { tellsMembers } from '../calls/disguise.js';
 import type { Disguise } from '../calls/disguise.js';
-import { unpacked } from '../calls/readable.js';
+import { unpacked } from '../calls/unpacked.js';
 
 /** Undefined: the frame is to pass as it is. */
 export function disguised(

@@ -1,7 +1,7 @@
 // Requests of the v3 API in words: the call, its condition and its keys, without values and revisions.
 import type { MessageOf, RpcName, requestOp, txnRequest, compare } from '@corral/etcd3';
 import { rpcs } from '@corral/etcd3';
-import { Phrase } from './phrase.js';
+import { Phrase } from '../../names/phrase.js';
 
 export type RequestOf<Name extends RpcName> = MessageOf<(typeof rpcs)[Name]['request']>;
 type Operation = MessageOf<typeof requestOp>;

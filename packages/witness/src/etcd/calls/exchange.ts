@@ -1,6 +1,6 @@
 // One exchange of HTTP/1.1 as the witness sees it.
-import type { Asker } from '../run/entry.js';
-import type { Verdict } from '../run/run.js';
+import type { Asker } from '../../run/entry.js';
+import type { Verdict } from '../../run/run.js';
 
 /** Gets each part of the bodies just before it is passed on; a verdict says what is to happen instead. */
 export interface Exchange {

@@ -1,11 +1,12 @@
 // Which failures are worth a run: one for each kind and class of requests, the best first.
-import type { Failure, FailureKind, Seen, Sort } from './seen.js';
-import type { Parts } from './phrase.js';
-import { haveCommonKeys } from './key-ranges.js';
-import type { KeyRange } from './key-ranges.js';
-import { keysOf, withKeys } from './phrase.js';
-import type { Vocabulary } from './vocabulary.js';
-import { Names } from './vocabulary.js';
+import type { Failure, FailureKind, Sort } from '../../names/seen.js';
+import type { EtcdSeen as Seen } from './seen.js';
+import type { Parts } from '../../names/phrase.js';
+import { haveCommonKeys } from '../../names/key-ranges.js';
+import type { KeyRange } from '../../names/key-ranges.js';
+import { keysOf, withKeys } from '../../names/phrase.js';
+import type { Vocabulary } from '../../names/vocabulary.js';
+import { Names } from '../../names/vocabulary.js';
 
 /** A program has deadlines of its own, which are not to be met. */
 const overtakenMoreMs = 300;
@@ -165,11 +166,11 @@ const kinds: readonly Kind[] = [
   { kind: 'refused', suits: ({ sort }) => sort === 'write' },
   {
     kind: 'lease-expired',
-    suits: ({ sort, leases }) => leases > 0 && sort !== 'event' && sort !== 'watch',
+    suits: ({ sort, leases = 0 }) => leases > 0 && sort !== 'event' && sort !== 'watch',
   },
   { kind: 'watch-ended', suits: ({ sort }) => sort === 'event' },
   { kind: 'renewal-lost', suits: ({ sort }) => sort === 'renewal', ofSorts: true },
-  { kind: 'watch-compacted', suits: ({ sort, isV2 }) => sort === 'event' && !isV2 },
+  { kind: 'watch-compacted', suits: ({ sort, isV2 }) => sort === 'event' && isV2 !== true },
   // A watch has to go on at another member.
   {
     kind: 'leader-killed',
@@ -183,11 +184,6 @@ const kinds: readonly Kind[] = [
     ofSorts: true,
   },
 ];
-
-/** The same for requests that differ in digits alone. */
-export function classOf({ sort, parts }: Pick<Seen, 'sort' | 'parts'>): string {
-  return `${sort} ${parts.join('').replace(/\d+/g, '*')}`;
-}
 
 /** The same for requests whose names differ in digits, or only behind the first part of a key in the root. */
 function groupOf(sort: Sort, parts: Parts, root: string): string {

@@ -6,9 +6,9 @@ import { Disguise } from './calls/disguise.js';
 import { beginLink } from './links/begin-link.js';
 import { Pair } from './links/pair.js';
 import { LocalEnd } from './local-end.js';
-import type { FailureKind } from './names/seen.js';
-import type { NextFailure } from './run/awaited-failures.js';
-import { Run } from './run/run.js';
+import type { FailureKind } from '../names/seen.js';
+import type { NextFailure } from '../run/awaited-failures.js';
+import { EtcdRun } from './run/run.js';
 import { Store } from './run/store.js';
 import type { KillLeader } from './run/store.js';
 
@@ -20,11 +20,11 @@ export type LinkWitnessOptions = {
 };
 
 export class LinkWitness {
-  readonly #run: Run;
+  readonly #run: EtcdRun;
   readonly #disguise = new Disguise();
 
   constructor({ clock, members, killLeader }: LinkWitnessOptions) {
-    this.#run = new Run(clock, new Store(members, killLeader), { isNoted: false });
+    this.#run = new EtcdRun(clock, new Store(members, killLeader), { isNoted: false });
   }
 
   /** The `count`th request of that name from now on fails; a star in it stands for any text. */

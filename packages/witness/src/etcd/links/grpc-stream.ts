@@ -3,8 +3,9 @@ import { rpcs } from '@corral/etcd3';
 import type { RpcName } from '@corral/etcd3';
 import { Messages } from '@corral/grpc/messages';
 import type { Call } from '../calls/call.js';
-import { readable, unpacked } from '../calls/readable.js';
-import type { Verdict } from '../run/run.js';
+import { readable } from '../../machine/readable.js';
+import { unpacked } from '../calls/unpacked.js';
+import type { Verdict } from '../../run/run.js';
 
 export class GrpcStream {
   readonly id: number;

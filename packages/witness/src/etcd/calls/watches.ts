@@ -1,24 +1,25 @@
 // The watches on one stream, and their events.
 import { refusalOf } from '../names/v3-answers.js';
 import type { ResponseOf } from '../names/v3-answers.js';
-import { rangeOf } from '../names/key-ranges.js';
-import { Phrase } from '../names/phrase.js';
+import { rangeOf } from '../names/v3-keys.js';
+import { Phrase } from '../../names/phrase.js';
 import type { RequestOf } from '../names/v3-requests.js';
 import { sayRange } from '../names/v3-requests.js';
-import type { Asker, Entry } from '../run/entry.js';
-import type { Run, Verdict } from '../run/run.js';
+import type { Asker, Entry } from '../../run/entry.js';
+import type { Verdict } from '../../run/run.js';
+import type { EtcdRun } from '../run/run.js';
 
 type Range = { readonly key: string; readonly rangeEnd: string };
 type Begun = { readonly range: Range; readonly entry: Entry };
 
 export class Watches {
-  readonly #run: Run;
+  readonly #run: EtcdRun;
   readonly #asker: Asker;
   /** Asked for, and answered in this order. */
   readonly #begun: Begun[] = [];
   readonly #watches = new Map<number, Begun>();
 
-  constructor(run: Run, asker: Asker) {
+  constructor(run: EtcdRun, asker: Asker) {
     this.#run = run;
     this.#asker = asker;
   }

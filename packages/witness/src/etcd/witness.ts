@@ -7,10 +7,11 @@ import { addressOf } from './links/address.js';
 import type { Address } from './links/address.js';
 import type { Tls } from './links/member-proxy.js';
 import type { Pair } from './links/pair.js';
-import type { FailureKind, Seen } from './names/seen.js';
-import type { NextFailure } from './run/awaited-failures.js';
-import { Run, outageMs } from './run/run.js';
-import type { RunOptions } from './run/run.js';
+import type { FailureKind, Seen } from '../names/seen.js';
+import type { NextFailure } from '../run/awaited-failures.js';
+import { EtcdRun } from './run/run.js';
+import { outageMs } from '../run/run.js';
+import type { RunOptions } from '../run/run.js';
 import { Store } from './run/store.js';
 import type { KillLeader } from './run/store.js';
 
@@ -29,7 +30,7 @@ export class Witness {
   readonly #store: Store;
   readonly #proxies: MemberProxy[] = [];
   #disguise: Disguise;
-  #run: Run;
+  #run: EtcdRun;
   #late: Timer | undefined;
 
   private constructor({ clock, members, killLeader = cannotKill }: WitnessOptions) {
@@ -37,7 +38,7 @@ export class Witness {
     this.#members = members;
     this.#store = new Store(() => members, killLeader);
     this.#disguise = new Disguise(members, []);
-    this.#run = new Run(clock, this.#store);
+    this.#run = new EtcdRun(clock, this.#store);
   }
 
   /** Stands before each member (client URLs), on loopback with free ports; resolves when all of them listen. */
@@ -65,7 +66,7 @@ export class Witness {
   /** A new run begins: connections of the last one end, `seen` is empty. `failure` hits once. */
   begin(run: RunOptions = {}): void {
     this.#late?.cancel();
-    this.#run = new Run(this.#clock, this.#store, run);
+    this.#run = new EtcdRun(this.#clock, this.#store, run);
     const isLate = run.failure?.kind === 'late-start';
     for (const proxy of this.#proxies) {
       proxy.clear();

@@ -1,7 +1,7 @@
 // The keys that requests of the v3 API are about, and those that they have changed.
 import type { MessageOf, RpcName, requestOp, responseOp } from '@corral/etcd3';
-import { oneKey, rangeOf } from './key-ranges.js';
-import type { KeyRange, Range } from './key-ranges.js';
+import { oneKey } from '../../names/key-ranges.js';
+import type { KeyRange } from '../../names/key-ranges.js';
 import type { ResponseOf } from './v3-answers.js';
 import type { RequestOf } from './v3-requests.js';
 
@@ -54,4 +54,12 @@ function writtenBy(
   return requestTxn !== undefined && responseTxn !== undefined
     ? keysWritten('txn', requestTxn, responseTxn)
     : [];
+}
+
+/** As messages have it. */
+export type Range = { readonly key: string; readonly rangeEnd: string };
+
+export function rangeOf({ key, rangeEnd }: Range): KeyRange {
+  if (rangeEnd === '') return oneKey(key);
+  return rangeEnd === '\0' ? { from: key } : { from: key, to: rangeEnd };
 }

@@ -1,6 +1,6 @@
 // Which process of this machine a connection belongs to, and who has started it, as Linux tells in /proc.
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
-import { readable } from '../calls/readable.js';
+import { readable } from './readable.js';
 
 export type Process = { readonly pid: number; readonly words: readonly string[] };
 

@@ -1,7 +1,7 @@
 // Two connections that are one to their ends: what one of them sends, how fast, and how it ends, holds for the other.
 import type { Socket } from 'node:net';
-import type { Connection } from '../run/clients.js';
-import type { Ports } from '../run/processes.js';
+import type { Connection } from '../../run/clients.js';
+import type { Ports } from '../../machine/processes.js';
 
 type Ends = {
   readonly client: Socket;

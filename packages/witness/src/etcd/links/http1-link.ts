@@ -5,7 +5,8 @@ import type { Exchange, RequestLine } from '../calls/exchange.js';
 import { GatewayExchange } from '../calls/gateway-exchange.js';
 import { V2Exchange } from '../calls/v2-exchange.js';
 import { V2Members } from '../calls/v2-members.js';
-import type { Run, Verdict } from '../run/run.js';
+import type { Verdict } from '../../run/run.js';
+import type { EtcdRun } from '../run/run.js';
 import { Http1Reader } from './http1-reader.js';
 import type { Head, Piece } from './http1-reader.js';
 import type { Pair } from './pair.js';
@@ -26,7 +27,7 @@ type Open = {
 
 export class Http1Link {
   readonly #pair: Pair;
-  readonly #run: Run;
+  readonly #run: EtcdRun;
   readonly #disguise: Disguise;
   /** In the order in which they came, and are answered. */
   readonly #open: Open[] = [];
@@ -37,7 +38,7 @@ export class Http1Link {
   /** Both sides speak another protocol by now. */
   #isUpgraded = false;
 
-  constructor(pair: Pair, run: Run, disguise: Disguise) {
+  constructor(pair: Pair, run: EtcdRun, disguise: Disguise) {
     this.#pair = pair;
     this.#run = run;
     this.#disguise = disguise;
@@ -174,7 +175,7 @@ export class Http1Link {
   }
 }
 
-function exchangeOf(line: RequestLine, run: Run, disguise: Disguise): Exchange | undefined {
+function exchangeOf(line: RequestLine, run: EtcdRun, disguise: Disguise): Exchange | undefined {
   const { pathname } = line.url;
   if (pathname === '/v2/members' || pathname === '/v2/machines') {
     return line.method === 'GET' ? new V2Members(pathname, disguise) : undefined;

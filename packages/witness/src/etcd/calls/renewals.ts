@@ -2,15 +2,16 @@
 import { refusalOf } from '../names/v3-answers.js';
 import type { ResponseOf } from '../names/v3-answers.js';
 import { phraseOf } from '../names/v3-requests.js';
-import type { Asker, Entry } from '../run/entry.js';
-import type { Run, Verdict } from '../run/run.js';
+import type { Asker, Entry } from '../../run/entry.js';
+import type { Verdict } from '../../run/run.js';
+import type { EtcdRun } from '../run/run.js';
 
 export class Renewals {
-  readonly #run: Run;
+  readonly #run: EtcdRun;
   readonly #asker: Asker;
   readonly #open: Entry[] = [];
 
-  constructor(run: Run, asker: Asker) {
+  constructor(run: EtcdRun, asker: Asker) {
     this.#run = run;
     this.#asker = asker;
   }

@@ -5,8 +5,9 @@ import { answerOf, refusalOf } from '../names/v3-answers.js';
 import type { ResponseOf } from '../names/v3-answers.js';
 import type { RequestOf } from '../names/v3-requests.js';
 import { isRead, phraseOf } from '../names/v3-requests.js';
-import type { Asker, Entry } from '../run/entry.js';
-import type { Run, Verdict } from '../run/run.js';
+import type { Asker, Entry } from '../../run/entry.js';
+import type { Verdict } from '../../run/run.js';
+import type { EtcdRun } from '../run/run.js';
 import { Renewals } from './renewals.js';
 import { Watches } from './watches.js';
 
@@ -18,7 +19,7 @@ export interface Call {
   ended(code: number | undefined, message: string): void;
 }
 
-export function callOf(name: RpcName, run: Run, asker: Asker): Call {
+export function callOf(name: RpcName, run: EtcdRun, asker: Asker): Call {
   if (name === 'watch') return new Watches(run, asker);
   if (name === 'leaseKeepAlive') return new Renewals(run, asker);
   return new OneRequest(name, run, asker);
@@ -26,12 +27,12 @@ export function callOf(name: RpcName, run: Run, asker: Asker): Call {
 
 class OneRequest implements Call {
   readonly #name: RpcName;
-  readonly #run: Run;
+  readonly #run: EtcdRun;
   readonly #asker: Asker;
   #request: object = {};
   #entry: Entry | undefined;
 
-  constructor(name: RpcName, run: Run, asker: Asker) {
+  constructor(name: RpcName, run: EtcdRun, asker: Asker) {
     this.#name = name;
     this.#run = run;
     this.#asker = asker;

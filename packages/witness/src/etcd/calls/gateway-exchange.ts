@@ -2,14 +2,15 @@
 import { failures, readJson, readJsonMessages, readJsonResult, rpcs } from '@corral/etcd3';
 import { rpcOfGatewayPath, writeJson, writeJsonFailure } from '@corral/etcd3';
 import type { JsonMessages, Member, MessageType, RpcName } from '@corral/etcd3';
-import type { Run, Verdict } from '../run/run.js';
+import type { Verdict } from '../../run/run.js';
+import type { EtcdRun } from '../run/run.js';
 import { callOf } from './call.js';
 import type { Call } from './call.js';
 import type { Disguise } from './disguise.js';
 import { tellsMembers } from './disguise.js';
 import { Lines } from './exchange.js';
 import type { Exchange, RequestLine } from './exchange.js';
-import { readable } from './readable.js';
+import { readable } from '../../machine/readable.js';
 
 type Type = MessageType<object>;
 type Failure = { readonly code?: number; readonly message?: string; readonly error?: string };
@@ -30,7 +31,7 @@ export class GatewayExchange implements Exchange {
   /** Of the request. */
   #bytes = 0;
 
-  constructor(name: RpcName, line: RequestLine, run: Run, disguise: Disguise) {
+  constructor(name: RpcName, line: RequestLine, run: EtcdRun, disguise: Disguise) {
     const { request, response, streams } = rpcs[name];
     this.#call = callOf(name, run, line);
     this.#request = request;
@@ -41,7 +42,7 @@ export class GatewayExchange implements Exchange {
     this.rewrite = (body) => this.#withMembers(body, disguise);
   }
 
-  static of(line: RequestLine, run: Run, disguise: Disguise): GatewayExchange | undefined {
+  static of(line: RequestLine, run: EtcdRun, disguise: Disguise): GatewayExchange | undefined {
     const name = rpcOfGatewayPath.get(line.url.pathname);
     if (name === undefined || line.method !== 'POST') return undefined;
     return new GatewayExchange(name, line, run, disguise);

@@ -1,0 +1,12 @@
+// What the witness notes of a request to etcd alone.
+import type { Seen } from '../../names/seen.js';
+
+/** The answer to a request whose condition was not met. */
+export const conditionUnmet = 'condition did not hold';
+
+export type EtcdSeen = Seen & {
+  /** How many leases the program held then. */
+  readonly leases?: number;
+  /** It came over the v2 API, whose events cannot be compacted away. */
+  readonly isV2?: boolean;
+};
