@@ -1,15 +1,15 @@
 // The names that other packages may use.
 
 // runs of a command
-export { compilingMs, usualLengthMs } from './runs/attempt.js';
+export { searchWhole } from './whole-search.js';
 export type { Attempt, Said } from './runs/attempt.js';
-export { search } from './runs/search.js';
-export type { RunOptions, Stage, Usual } from './runs/search.js';
+export type { RunOptions, Stage } from './runs/search.js';
 export type { Outcome } from './runs/examine.js';
-export { pairsOf } from './runs/pairs.js';
 export { idOf, readId } from './runs/failure-id.js';
-// what they have shown
-export { findingsOf } from './findings/findings.js';
+// what the command speaks
+export type { Protocol } from './runs/protocol.js';
+export { etcdProtocol } from './etcd/protocol.js';
+// what the runs have shown
 export type { Finding, Findings } from './findings/findings.js';
 export { verdictOf } from './findings/verdict.js';
 export type { Verdict } from './findings/verdict.js';

@@ -29,6 +29,8 @@ export type Findings = {
   readonly similar: readonly Failure[];
   /** The command fails now and then without any failure. */
   readonly failsAlone: boolean;
+  /** Each ended the search on one stage. */
+  readonly problems: readonly Error[];
   /** A run without a failure, to compare with. */
   readonly plain?: Attempt;
 };
@@ -40,8 +42,9 @@ export function findingsOf(
   {
     similar = [],
     failsAlone = false,
+    problems = [],
     plain,
-  }: Partial<Pick<Findings, 'similar' | 'failsAlone' | 'plain'>> = {},
+  }: Partial<Pick<Findings, 'similar' | 'failsAlone' | 'problems' | 'plain'>> = {},
 ): Findings {
   const of = (verdict: Outcome['verdict']): readonly Outcome[] =>
     outcomes.filter((one) => one.verdict === verdict);
@@ -65,6 +68,7 @@ export function findingsOf(
     untried,
     similar,
     failsAlone,
+    problems,
     ...(plain && { plain }),
   };
 }

@@ -9,7 +9,7 @@ import { idOf } from '../runs/failure-id.js';
 import { adviceOn } from './advice.js';
 import { asTest } from './as-test.js';
 import { traceOf } from './trace.js';
-import { failureWords } from './words.js';
+import { wordsOf } from './words.js';
 
 const outputMax = 10;
 const alikeMax = 5;
@@ -21,7 +21,7 @@ export function renderFinding(
   options: readonly string[],
 ): string {
   const { failure, shown } = finding.outcome;
-  const { story } = failureWords[failure.kind];
+  const { story } = wordsOf(finding.outcome);
   const name =
     failure.kind === 'late-start'
       ? ''

@@ -3,18 +3,18 @@ import { writeFileSync } from 'node:fs';
 import { verdictOf } from '../findings/verdict.js';
 import { idOf } from '../runs/failure-id.js';
 import type { Findings } from '../findings/findings.js';
-import { failureWords } from './words.js';
+import { wordsOf } from './words.js';
 
 export function writeJunit(path: string, found: Findings, command: readonly string[]): void {
   const { findings, survived, unclear, missed, untried } = found;
   const broken = findings.filter(({ isAccepted }) => !isAccepted);
   const cases = [
     ...broken.flatMap(({ outcome, alike }) =>
-      [outcome, ...alike].map(({ failure, shown }) =>
+      [outcome, ...alike].map((one) =>
         caseOf(
-          idOf(failure),
-          shown.lengthMs,
-          `<failure message="${escape(failureWords[failure.kind].story)}">${escape(shown.output.map(({ text }) => text).join('\n'))}</failure>`,
+          idOf(one.failure),
+          one.shown.lengthMs,
+          `<failure message="${escape(wordsOf(one).story)}">${escape(one.shown.output.map(({ text }) => text).join('\n'))}</failure>`,
         ),
       ),
     ),

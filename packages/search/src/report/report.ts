@@ -4,7 +4,7 @@ import type { Finding, Findings } from '../findings/findings.js';
 import type { Outcome } from '../runs/examine.js';
 import { idOf } from '../runs/failure-id.js';
 import { renderFinding } from './finding.js';
-import { failureWords } from './words.js';
+import { shortWords } from './words.js';
 
 /** More findings than fit on a screen begin with a list. */
 const unlistedMost = 3;
@@ -88,14 +88,14 @@ function sentInstead({ failure, shown }: Outcome): readonly string[] {
 function lineOfFinding({ outcome: { failure } }: Finding): string {
   const { name, kind } = failure;
   const of = kind === 'late-start' ? '' : `: ${name}`;
-  return `  ✗ ${failureWords[kind].short}${of}\n`;
+  return `  ✗ ${shortWords[kind]}${of}\n`;
 }
 
 function summary(what: string, outcomes: readonly Outcome[]): readonly string[] {
   if (outcomes.length === 0) return [];
   const counts = new Map<string, number>();
   for (const { failure } of outcomes) {
-    const { short } = failureWords[failure.kind];
+    const short = shortWords[failure.kind];
     counts.set(short, (counts.get(short) ?? 0) + 1);
   }
   return [`${what}: ${[...counts].map(([short, count]) => `${short} (${count})`).join(', ')}\n`];

@@ -3,8 +3,7 @@ import { haveCommonKeys } from '@corral/witness';
 import type { Seen } from '@corral/witness';
 import { sentAgain } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
-import { momentsOf } from './late-start.js';
-import { saidOf } from './words.js';
+import { dialectOf, saidOf } from './words.js';
 
 const before = 3;
 const after = 8;
@@ -20,7 +19,7 @@ export function traceOf(shown: Attempt): string {
   const rows = rowsOf(seen, hit);
   const chosen = chosenOf(rows, hit);
   const hasClients = new Set(seen.map(({ client }) => client)).size > 1;
-  const moments = failure?.kind === 'late-start' ? momentsOf(shown) : [];
+  const moments = dialectOf(shown).momentsOf(shown);
   const told = moments.map((one, i) => {
     return lineOf(one.at, `${one.text}${i === 0 ? '  <- the failure' : ''}`);
   });

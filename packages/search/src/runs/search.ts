@@ -29,7 +29,15 @@ export type RunOptions = {
   readonly signal?: AbortSignal;
 };
 
-type Found = {
+export type Work = {
+  readonly cases: readonly Failure[];
+  readonly known: Usual;
+  readonly end: number;
+  readonly signal: AbortSignal;
+  readonly say: (text: string) => void;
+};
+
+export type Searched = {
   readonly outcomes: readonly Outcome[];
   /** Each ended the search on one stage. */
   readonly problems: readonly Error[];
@@ -39,16 +47,7 @@ type Found = {
 const timerMsMax = 2 ** 31 - 1;
 
 /** In their order, until the time is over or somebody calls it off: that ends the runs under way, too. */
-export async function search(
-  stages: readonly Stage[],
-  work: {
-    readonly cases: readonly Failure[];
-    readonly known: Usual;
-    readonly end: number;
-    readonly signal: AbortSignal;
-    readonly say: (text: string) => void;
-  },
-): Promise<Found> {
+export async function search(stages: readonly Stage[], work: Work): Promise<Searched> {
   const { end, say } = work;
   const timeIsUp = new AbortController();
   const signal = AbortSignal.any([work.signal, timeIsUp.signal]);

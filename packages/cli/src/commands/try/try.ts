@@ -2,35 +2,31 @@
 import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
-import { errorMessage, exitCodes, shellWord, systemClock } from '@corral/kit';
+import { errorMessage, exitCodes, shellWord } from '@corral/kit';
 import {
-  findingsOf,
+  etcdProtocol,
   objectOf,
-  pairsOf,
   readAccepted,
   readId,
   renderFindings,
-  search,
+  searchWhole,
   verdictOf,
   writeAccepted,
   writeFindingsPage,
   writeJunit,
 } from '@corral/search';
 import type { Findings } from '@corral/search';
-import { similarCasesOf } from '@corral/witness';
 import type { Failure } from '@corral/witness';
 import type { Context } from '../../context/context.js';
 import { show, tell } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
-import { counted } from '../../render/table.js';
 import { bootTemporaryCluster, optionsOf, requireProgram } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 import { outputForm } from '../../options/forms.js';
 import type { ResultForm } from '../../options/forms.js';
 import { duration, whole } from '../../options/options.js';
 import { membersToLoseOne } from './leader-death.js';
-import { asSeen, chosenCases, mortalIn, plainRuns, runPlainly } from './plain-runs.js';
 import { ClusterStage, usualJobs } from './stage.js';
 
 export type TryFlags = BootFlags & {
@@ -80,12 +76,14 @@ export async function runTry(
     if (flags.quiet !== true) tell(context, text);
   };
   try {
-    const { found, problems } = await searchFrom(open, stages, wishes, { say, context, flags });
+    const protocol = etcdProtocol(wishes);
+    const { signal } = context;
+    const found = await searchWhole({ ...wishes, protocol, open, kill: flags.kill, signal, say });
     await report(found, wishes, { command, flags, context });
     const verdict = verdictOf(found);
     if (verdict === 'broken' && flags.accept !== true) return 9;
     if (context.signal.aborted) return 130;
-    const [problem] = problems;
+    const [problem] = found.problems;
     if (problem !== undefined) throw problem;
     return verdict === 'untested' ? exitCodes.E_TIMEOUT : 0;
   } finally {
@@ -120,39 +118,6 @@ function wishesOf(flags: TryFlags, context: Context): Wishes {
   };
 }
 
-/** Runs the command without a failure, and then with each that is worth it. */
-async function searchFrom(
-  open: () => Promise<ClusterStage>,
-  stages: readonly ClusterStage[],
-  { only, jobs, timeMs, limitMs, canLoseLeader, accepted }: Wishes,
-  { say, context, flags }: { say: (text: string) => void; context: Context; flags: TryFlags },
-): Promise<{ readonly found: Findings; readonly problems: readonly Error[] }> {
-  const begun = systemClock.now();
-  say(`runs the command ${plainRuns} times without a failure first\n`);
-  const known = await runPlainly(await open(), limitMs);
-  const { seen } = known.last;
-  if (flags.kill !== undefined) say(`may be killed: ${mortalIn(seen, flags.kill).join(', ')}\n`);
-  const all = only.length > 0 ? only.map((one) => asSeen(one, known)) : chosenCases(known);
-  const cases = all.filter(({ kind }) => canLoseLeader || kind !== 'leader-killed');
-  const passed = known.failed === 0 ? plainRuns : `${plainRuns - known.failed} of ${plainRuns}`;
-  say(`passed ${passed} times without a failure; ${counted(cases.length, 'failure')} to try\n`);
-  const more = Math.min(jobs, cases.length) - stages.length;
-  for (let i = 0; i < more; i += 1) await open();
-  const end = begun + timeMs + known.compilingMs;
-  const work = { cases, known, end, signal: context.signal, say };
-  const isRacy = only.length > 0 || known.failed > 0;
-  const similar = isRacy ? undefined : similarCasesOf(seen, known.vocabulary);
-  const { outcomes, problems, others } = await searchOn(stages, work, { similar, accepted });
-  const tried = new Set(outcomes.map(({ failure }) => failure));
-  const isLeft = (one: Failure): boolean => !tried.has(one);
-  const found = findingsOf(outcomes, cases.filter(isLeft), accepted, {
-    similar: others.filter(isLeft),
-    failsAlone: known.failed > 0,
-    ...(known.plain.shown && { plain: known.plain.shown }),
-  });
-  return { found, problems };
-}
-
 async function report(
   found: Findings,
   { form, accepted, junitPath, pagePath }: Wishes,
@@ -167,29 +132,6 @@ async function report(
   if (pagePath !== undefined) writeFindingsPage(pagePath, found, command, options);
   if (form === 'table') show(context, renderFindings(found, command, options));
   else await printObject(context, form, objectOf(found, command));
-}
-
-/** Time that is left goes to similar requests, and then to two failures in a row, unless there is something to mend. */
-async function searchOn(
-  stages: readonly ClusterStage[],
-  work: Parameters<typeof search>[1],
-  { similar, accepted }: { similar: readonly Failure[] | undefined; accepted: ReadonlySet<string> },
-): Promise<Awaited<ReturnType<typeof search>> & { readonly others: readonly Failure[] }> {
-  let { outcomes, problems } = await search(stages, work);
-  if (similar === undefined) return { outcomes, problems, others: [] };
-  const searchMore = async (cases: readonly Failure[], what: string): Promise<void> => {
-    const { findings } = findingsOf(outcomes, [], accepted);
-    const isCalm = findings.every(({ isAccepted }) => isAccepted) && problems.length === 0;
-    if (!isCalm || cases.length === 0) return;
-    work.say(`${counted(cases.length, 'failure')} ${what}, while there is time\n`);
-    const more = await search(stages, { ...work, cases });
-    outcomes = [...outcomes, ...more.outcomes];
-    problems = more.problems;
-  };
-  await searchMore(similar, 'of similar requests');
-  const pairs = pairsOf(outcomes);
-  await searchMore(pairs, 'that come twice in a row');
-  return { outcomes, problems, others: [...similar, ...pairs] };
 }
 
 /** People stop at a single failure with a debugger: with --only, neither a run nor the search ends by itself. */

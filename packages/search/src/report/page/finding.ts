@@ -7,7 +7,7 @@ import { failedTests, reasonIn } from '../../runs/failed-tests.js';
 import { idOf } from '../../runs/failure-id.js';
 import { adviceOn } from '../advice.js';
 import { asTest } from '../as-test.js';
-import { failureWords } from '../words.js';
+import { wordsOf } from '../words.js';
 import { drawRuns } from './picture.js';
 
 const reasonMost = 10;
@@ -41,7 +41,7 @@ export function renderFinding(finding: Finding, told: Told): string {
   const others = alike.map((one) => `<li><code>${escapeHtml(idOf(one.failure))}</code></li>`);
   return [
     `<section class="finding" id="${id}" aria-labelledby="${id}-name">`,
-    `<h2 id="${id}-name"><b>✗</b> ${escapeHtml(failureWords[failure.kind].story)}</h2>`,
+    `<h2 id="${id}-name"><b>✗</b> ${escapeHtml(wordsOf(outcome).story)}</h2>`,
     name,
     `<div class="facts">${renderHarm(shown)}`,
     `<div>${sentences.map((line) => `<p>${escapeHtml(line)}</p>`).join('')}</div></div>`,

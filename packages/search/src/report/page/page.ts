@@ -7,7 +7,7 @@ import { verdictOf } from '../../findings/verdict.js';
 import type { Outcome } from '../../runs/examine.js';
 import { idOf } from '../../runs/failure-id.js';
 import { verdictSaid } from '../report.js';
-import { failureWords } from '../words.js';
+import { shortWords } from '../words.js';
 import { arrowSymbols } from './arrow-symbols.js';
 import { renderFinding } from './finding.js';
 import { pictureStyle } from './style.js';
@@ -24,7 +24,7 @@ export function writeFindingsPage(
   const broken = found.findings.filter(({ isAccepted }) => !isAccepted);
   const title = `corral try -- ${command.join(' ')}`;
   const links = broken.map(({ outcome: { failure } }, i) => {
-    const { short } = failureWords[failure.kind];
+    const short = shortWords[failure.kind];
     const text = failure.name === '' ? short : `${short}: ${failure.name}`;
     return `<li><a href="#finding-${i + 1}">${escapeHtml(text)}</a></li>`;
   });

@@ -2,8 +2,7 @@
 import { haveCommonKeys } from '@corral/witness';
 import type { Seen } from '@corral/witness';
 import type { Attempt } from '../../runs/attempt.js';
-import { momentsOf } from '../late-start.js';
-import { saidOf } from '../words.js';
+import { dialectOf, saidOf } from '../words.js';
 import { arrowsOf } from './arrows.js';
 import type { Arrows } from './arrows.js';
 
@@ -28,8 +27,8 @@ export type Step = {
 
 /** Its end is the last step. */
 export function stepsOf(run: Attempt): readonly Step[] {
-  const { seen, failure, lengthMs } = run;
-  const moments = failure?.kind === 'late-start' ? momentsOf(run) : [];
+  const { seen, lengthMs } = run;
+  const moments = dialectOf(run).momentsOf(run);
   const told = moments.map((one, i): Step => {
     const isHit = i === 0;
     return { ...one, ...plainly, isHit, ...(isHit && { mark: marks.hit, arrows: notThere }) };

@@ -2,10 +2,8 @@
 // the program's end, and of its first request, tell what became of them.
 import { outageMs } from '@corral/witness';
 import type { Attempt } from '../runs/attempt.js';
+import type { Moment } from '../runs/protocol.js';
 
-export type Moment = { readonly at: number; readonly text: string };
-
-/** Beside the requests, on their time axis. */
 export function momentsOf({ lengthMs, isHung }: Attempt): readonly [Moment, Moment] {
   const refused = { at: 0, text: 'the store refuses connections' };
   if (lengthMs >= outageMs) return [refused, { at: outageMs, text: 'the store takes connections' }];

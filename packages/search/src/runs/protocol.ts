@@ -1,0 +1,43 @@
+// What a search and its reports have to know of the protocol that a program speaks.
+import type { Failure, FailureKind, Seen, Vocabulary } from '@corral/witness';
+import type { Attempt } from './attempt.js';
+
+export interface Protocol {
+  /** The failures that are worth a run, from runs without any. */
+  choose(plain: readonly Attempt[], vocabulary: Vocabulary): Choice;
+  /** For a command that passed, and sent nothing. */
+  unasked(): Error;
+}
+
+export type Choice = {
+  /** The best first. */
+  readonly cases: readonly Failure[];
+  /** Of requests like those, for time that is left. */
+  readonly similar: readonly Failure[];
+  /** All orders that another request could change. */
+  readonly races: readonly Failure[];
+};
+
+export type FailureWords = {
+  /** A sentence before the name of the request. */
+  readonly story: string;
+  /** Behind "It helps to". */
+  readonly helps: string;
+};
+
+/** What happened beside the requests, on their time axis. */
+export type Moment = { readonly at: number; readonly text: string };
+
+/** How reports speak of it. */
+export interface Dialect {
+  /** Above the lane of those who answer. */
+  readonly server: string;
+  /** For a finding whose request may be the test's own. */
+  readonly ofTest: string;
+  /** `hit` is the request that failed. */
+  wordsOf(kind: FailureKind, hit: Seen | undefined): FailureWords | undefined;
+  /** Why the run failed, only where its trace proves that. */
+  explain(shown: Attempt): readonly string[];
+  /** The first one is the failure. */
+  momentsOf(shown: Attempt): readonly Moment[];
+}
