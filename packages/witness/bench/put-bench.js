@@ -24,6 +24,8 @@ const store = await startEmbeddedStore({
   onFatal: console.error,
 });
 const witness = await Witness.open({ members: [store.clientUrl], clock: systemClock });
+// As `corral try` does.
+witness.begin({ clients: {} });
 const ways = [
   { name: 'without', put: putTo(store.clientUrl), micros: [] },
   { name: 'with the witness', put: putTo(witness.urls[0]), micros: [] },

@@ -82,6 +82,16 @@ it('has one case for each kind of failure and class of requests, the best first'
   ]);
 });
 
+it('kills at the first request of a name that a mortal program sends, not at that of the test before it', () => {
+  const [ofTest, ofWorker] = run('Put `stock`', 'Put `stock`') as [Seen, Seen];
+  const seen = [ofTest, { ...ofWorker, isKillable: true }];
+
+  expect(casesOf(seen, learn([seen])).slice(0, 2)).toEqual([
+    { name: 'Put stock', count: 2, kind: 'killed-before' },
+    { name: 'Put stock', count: 2, kind: 'killed-after' },
+  ]);
+});
+
 it('lets the second renewal fail where there is one: with the first, no key may hang on the lease yet', () => {
   const renewal = ['renewal', 'LeaseKeepAlive `{lease}`', 1] as const;
   const countsOf = (seen: readonly Seen[]): readonly number[] =>

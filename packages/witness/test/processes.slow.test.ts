@@ -1,5 +1,6 @@
 // Clients as processes of the machine: a letter for each, and the death of the one that sends a write.
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,6 +24,7 @@ beforeAll(async () => {
   direct = new GrpcClient(store.url);
   const puts = Object.values(keys).map((key) => `curl -sf "$URL/v3/kv/put" -d '{"key":"${key}"}'`);
   writeFileSync(join(folder, 'program.sh'), puts.join('\n'));
+  writeFileSync(join(folder, 'check-worker.sh'), 'python3 test_program.py; true');
   writeFileSync(join(folder, 'test_program.py'), `import os\nos.system('sh program.sh')\n`);
 });
 beforeEach(() => direct.call('deleteRange', { key: '\0', rangeEnd: '\0' }));
@@ -61,6 +63,7 @@ it.each([
 it.each([
   ['the command', ['sh', 'program.sh'], 'program.sh'],
   ['a test runner', ['sh', '-c', 'python3 test_program.py; true'], 'test_program'],
+  ['a test runner below the program', ['sh', '-c', 'sh check-worker.sh; true'], 'worker'],
   ['another program', ['sh', '-c', 'sh program.sh; true'], 'worker'],
 ] as const)('never kills %s', async (_, [file, ...words], kill) => {
   witness.begin({ failure: { name: 'Put a', count: 1, kind: 'killed-before' }, clients: { kill } });
@@ -72,8 +75,54 @@ it.each([
   expect(witness.seen[0]).not.toHaveProperty('failure');
 });
 
-it('tells clients apart: by their process, and by their connections to the same member', async () => {
+it('kills a program that has the folder of a test runner among its words', async () => {
+  const failure = { name: 'Put a', count: 1, kind: 'killed-before' } as const;
+  witness.begin({ failure, clients: { kill: 'program.sh' } });
+
+  const said = await run(
+    'sh',
+    '-c',
+    'sh program.sh /tmp/pytest-of-ann/junit; echo "ended with $?"',
+  );
+
+  expect(said).toContain('ended with 137\n');
+});
+
+it.each([
+  ['kills a program that the command has put into the background', 'sh', 'killed-before'],
+  ['never kills a program of another session', 'setsid sh', undefined],
+])('%s', async (_, shell, hit) => {
+  const failure = { name: 'Put a', count: 1, kind: 'killed-before' } as const;
+  witness.begin({ failure, clients: { kill: 'program.sh' } });
+  const env = { PATH: process.env['PATH'], URL: witness.urls[0] };
+  // The program begins when its parent has ended; `cat` ends when the program has.
+  const orphan = `${shell} -c 'read go <&3; exec sh program.sh' &`;
+  const script = `{ (${orphan}); echo begun >&2; } | cat`;
+  const stdio = ['ignore', 'ignore', 'pipe', 'pipe'] as const;
+  const command = spawn('sh', ['-c', script], {
+    cwd: folder,
+    env,
+    detached: true,
+    stdio: [...stdio],
+  });
+
+  await once(command.stderr!, 'data');
+  (command.stdio[3] as NodeJS.WritableStream).end('go\n');
+  await once(command, 'exit');
+
+  expect(witness.seen[0]?.failure).toBe(hit);
+});
+
+it('looks for no process where none is to be killed: that takes milliseconds for each connection', async () => {
   witness.begin({ clients: {} });
+
+  await run('sh', 'program.sh');
+
+  expect(witness.seen.map(({ process }) => process)).toEqual([undefined, undefined]);
+});
+
+it('tells clients apart: by their process, and by their connections to the same member', async () => {
+  witness.begin({ clients: { kill: 'worker' } });
   using first = new GrpcClient(witness.urls[0]!);
   using second = new GrpcClient(witness.urls[0]!);
 

@@ -51,10 +51,19 @@ function ownerOf(socket: string): number | undefined {
   });
 }
 
-function parentOf(pid: number): number | undefined {
+export function parentOf(pid: number): number | undefined {
+  return statOf(pid, 1);
+}
+
+/** The process that leads its session. */
+export function sessionOf(pid: number): number | undefined {
+  return statOf(pid, 3);
+}
+
+function statOf(pid: number, field: number): number | undefined {
   const stat = readable(() => readFileSync(`/proc/${pid}/stat`, 'latin1'));
-  // The name before it is in brackets, and may have any characters.
+  // The name before them is in brackets, and may have any characters.
   return stat === undefined
     ? undefined
-    : Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1]);
+    : Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[field]);
 }

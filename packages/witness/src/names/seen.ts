@@ -62,6 +62,6 @@ export type Seen = {
 };
 
 /** The same for requests that differ in digits alone. */
-export function classOf({ sort, parts }: Pick<Seen, 'sort' | 'parts'>): string {
-  return `${sort} ${parts.join('').replace(/\d+/g, '*')}`;
+export function classOf({ sort, name }: Pick<Seen, 'sort' | 'name'>): string {
+  return `${sort} ${name.replace(/\d+/g, '*')}`;
 }

@@ -9,6 +9,7 @@ import type { Failure, FailureKind, Seen } from '../names/seen.js';
 import { AwaitedFailures } from './awaited-failures.js';
 import type { NextFailure } from './awaited-failures.js';
 import { Clients } from './clients.js';
+import type { ClientOptions } from './clients.js';
 import { Deaths } from './deaths.js';
 import { Entry } from './entry.js';
 import type { Asker, Request } from './entry.js';
@@ -26,8 +27,8 @@ export type RunOptions = {
   readonly vocabulary?: Vocabulary;
   /** False for a program that runs long: `seen` stays empty, and `failNext` alone lets requests fail. */
   readonly isNoted?: boolean;
-  /** Tells clients apart; those whose process has the word `kill` in its command line may be killed. */
-  readonly clients?: { readonly kill?: string | undefined };
+  /** Tells clients apart. */
+  readonly clients?: ClientOptions;
 };
 
 export abstract class Run {
@@ -52,7 +53,7 @@ export abstract class Run {
     this.#names = new Names(run.vocabulary);
     this.#awaited = new AwaitedFailures(run.failure);
     this.#isNoted = run.isNoted ?? true;
-    this.#clients = run.clients && new Clients(tool, run.clients.kill);
+    this.#clients = run.clients && new Clients(tool, run.clients);
     this.#deaths = new Deaths(this.#clients);
   }
 

@@ -17,9 +17,9 @@ const lookedAtMost = 1_000;
 type Candidate = {
   readonly name: string;
   readonly group: string;
-  readonly seen: Seen;
-  /** How often that name came. */
-  times: number;
+  readonly sort: Sort;
+  /** All requests of that name. */
+  readonly all: Seen[];
 };
 
 /** The cases to try, in the order of their worth, from a plain run. */
@@ -115,8 +115,13 @@ function classesIn({ requests: named, root }: Named): readonly Class[] {
     const name = parts.join('');
     const before = candidates.get(name);
     if (before === undefined) {
-      candidates.set(name, { name, group: groupOf(seen.sort, parts, root), seen, times: 1 });
-    } else before.times += 1;
+      candidates.set(name, {
+        name,
+        group: groupOf(seen.sort, parts, root),
+        sort: seen.sort,
+        all: [seen],
+      });
+    } else before.all.push(seen);
   }
   return kinds.flatMap((kind) => classesOf(kind, [...candidates.values()]));
 }
@@ -129,18 +134,18 @@ type Class = {
 
 function classesOf({ kind, suits, ofSorts }: Kind, all: readonly Candidate[]): readonly Class[] {
   const groups = new Map<string, Candidate[]>();
-  for (const one of all.filter(({ seen }) => suits(seen))) {
-    const group = ofSorts === true ? one.seen.sort : one.group;
+  for (const one of all.filter((candidate) => candidate.all.some(suits))) {
+    const group = ofSorts === true ? one.sort : one.group;
     groups.set(group, [...(groups.get(group) ?? []), one]);
   }
   return [...groups.values()].map((members) => ({
     isWhole: ofSorts !== true,
     failures: members
       // The more often a name comes, the surer it comes again.
-      .toSorted((a, b) => b.times - a.times)
-      .map(({ name, seen, times }): Failure => {
+      .toSorted((a, b) => b.all.length - a.all.length)
+      .map(({ name, sort, all: same }): Failure => {
         // With the first renewal a program has no key yet that would go with its lease.
-        const count = seen.sort === 'renewal' ? Math.min(times, 2) : 1;
+        const count = sort === 'renewal' ? Math.min(same.length, 2) : same.findIndex(suits) + 1;
         return { name, count, kind };
       }),
   }));
