@@ -20,9 +20,8 @@ const root = join(import.meta.dirname, '../..');
 const scratch = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
-const found = 'Txn: if jobs/0 exists: delete jobs/0';
-/** The mended service asks for something else, which ends with the same key. */
-const mended = 'Txn: *jobs/0';
+/** As the finding prints it for tests. */
+const found = 'Txn: *jobs/0';
 /** Debian's source of etcd, with its client. */
 const goSources = '/usr/share/gocode';
 
@@ -77,7 +76,7 @@ function testWith(name: string, isMended: boolean): Promise<{ code: unknown; out
   cpSync(join(root, 'examples/testing', helper), join(folder, helper));
   for (const file of [helper, test.replace('_test', '').replace('test_', '')])
     writeFileSync(join(folder, file), edited(readFileSync(join(folder, file), 'utf8')));
-  const pasted = paste(isMended ? mended : found, readFileSync(join(folder, test), 'utf8'));
+  const pasted = paste(found, readFileSync(join(folder, test), 'utf8'));
   writeFileSync(join(folder, test), pasted);
   const env = {
     ...process.env,
@@ -117,9 +116,9 @@ describe.each(Object.keys(languages))('a finding in a test in %s', (name) => {
 
 describe('a finding in a test with the test library', () => {
   sharedTest.for([
-    ['fails while a lost answer loses a letter', false, found, ['to Bob', 'to Cid']],
-    ['passes with the mended service', true, mended, ['to Ann', 'to Bob', 'to Cid']],
-  ] as const)('%s', async ([, isMended, request, letters], { cluster }) => {
+    ['fails while a lost answer loses a letter', false, ['to Bob', 'to Cid']],
+    ['passes with the mended service', true, ['to Ann', 'to Bob', 'to Cid']],
+  ] as const)('%s', async ([, isMended, letters], { cluster }) => {
     const folder = copyOf('node', isMended);
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
     symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
@@ -128,7 +127,7 @@ describe('a finding in a test with the test library', () => {
     for (const [i, name] of ['Ann', 'Bob', 'Cid'].entries()) await etcd.put(`jobs/${i}`, name);
     vi.stubEnv('ETCD_ENDPOINTS', (await cluster.witnessed()).join(','));
 
-    const failure = await cluster.failNext(request, 'answer-lost');
+    const failure = await cluster.failNext(found, 'answer-lost');
 
     expect(await work()).toEqual(letters);
     expect(await failure.hit()).toMatchObject({ answer: 'condition held' });

@@ -13,7 +13,7 @@ export { etcdProtocol } from './etcd/protocol.js';
 export type { Finding, Findings } from './findings/findings.js';
 export { verdictOf } from './findings/verdict.js';
 export type { Verdict } from './findings/verdict.js';
-export { readAccepted, writeAccepted } from './findings/accepted.js';
+export { readAccepted, withAccepted, writeAccepted } from './findings/accepted.js';
 // for people and programs
 export { renderFindings } from './report/report.js';
 export { objectOf } from './report/object.js';

@@ -127,8 +127,8 @@ describe.each(here)('a finding with $command', (language) => {
   });
 });
 
-// The others have no file that looks.
-describe.each(here.filter(({ command }) => ['go', 'pytest'].includes(command)))(
+// The line for a shell only asks for the failure.
+describe.each(here.filter(({ command }) => command !== 'make'))(
   'a finding with $command',
   (language) => {
     it('fails where no such request comes', async () => {

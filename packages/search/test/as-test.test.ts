@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Failure } from '@corral/witness';
 import { asTest } from '../src/report/as-test.js';
+import { runOf } from './support/runs.js';
 
 const lost: Failure = { name: 'Put queue/0', count: 1, kind: 'answer-lost' };
 
@@ -16,19 +17,36 @@ describe('a finding as a test', () => {
       expect(asTest(lost, command)?.where, command.join(' ')).toContain(`In a ${language} test`);
   });
 
-  it('keeps the test library for vitest, which knows the next request alone', () => {
+  it('keeps the test library for vitest', () => {
     const command = ['npx', 'vitest', 'run'];
 
     expect(asTest(lost, command)).toEqual({
       where: 'In vitest',
       lines: ['await cluster.failNext("Put queue/0", \'answer-lost\')'],
     });
-    expect(asTest({ ...lost, count: 2 }, command)?.lines.join('')).toContain('"count":2');
+    expect(asTest({ ...lost, count: 2 }, command)?.lines.join('')).toContain("lost', 2)");
+  });
+
+  it('says where its count begins', () => {
+    expect(asTest({ ...lost, count: 2 }, ['go', 'test'])?.where).toBe(
+      'In a Go test, before the first such request of your tests',
+    );
+  });
+
+  it('leaves out the condition of a transaction, which a mend changes, where it still names that request', () => {
+    const name = 'Txn: if jobs/0 exists: delete jobs/0';
+    const lineAfter = (before: string): string | undefined => {
+      const shown = runOf(`${before}\n${name} !answer-lost`);
+      return asTest({ ...lost, name }, ['go', 'test'], shown)?.lines[0];
+    };
+
+    expect(lineAfter('Get jobs/0')).toContain('"Txn: *jobs/0"');
+    expect(lineAfter('Txn: put jobs/0')).toContain(`"${name}"`);
   });
 
   it('is a line for a shell where the language is not known', () => {
     expect(asTest({ ...lost, count: 3 }, ['make', 'check'])?.lines).toEqual([
-      `curl --json '{"name":"Put queue/0","kind":"answer-lost","count":3}' "$CORRAL_API_URL/fail-next"`,
+      `curl -f --json '{"name":"Put queue/0","kind":"answer-lost","count":3}' "$CORRAL_API_URL/fail-next"`,
     ]);
   });
 

@@ -155,7 +155,7 @@ describe('findings', () => {
 
   it('of one bug are one: the same tests fail after the same last requests', () => {
     const said = [{ at: 0, text: '--- FAIL: TestQueue (0.1s)' }];
-    const end = ['Get a', 'Get b', 'Get c'].map((text, i) => seenOf({ at: 900 + i, text }));
+    const end = ['Get a', 'Get b', 'Get c'].map((text, i) => seenOf({ at: 900 + i, name: text }));
     const failing = (name: string, last: readonly Seen[], test = said): Outcome =>
       brokenBy(
         { ...lost, name },
@@ -176,6 +176,16 @@ describe('findings', () => {
     const report = renderFindings(found, ['go', 'test']);
     expect(report).toMatch(/^4 of 4 failures break your program, in 3 ways\n/);
     expect(report).toContain('  It ends in the same way with:\n    b#1=answer-lost\n');
+  });
+
+  it('of a script without names of tests are one where it says the same of the same request', () => {
+    const failing = (kind: Failure['kind'], text: string): Outcome =>
+      brokenBy({ ...lost, kind }, { output: [{ at: 0, text }] });
+    const outcomes = [failing('answer-lost', 'Ann is lost'), failing('refused', 'Ann is lost')];
+
+    const { findings } = findingsOf([...outcomes, failing('no-leader', 'Bob twice')], [], none);
+
+    expect(findings.map(({ alike }) => alike.length)).toEqual([1, 0]);
   });
 
   it('are named by what --only takes', () => {
@@ -199,15 +209,15 @@ describe('findings', () => {
     writeFileSync(file, '{"accepted": 3}');
     // A race shows the same bug at another request of that kind the next time.
     const next: Failure = { ...lost, name: 'Put queue/7', count: 2 };
-    const parts = ['Put ', 'queue/7'];
     const said = [{ at: 0, text: '--- FAIL: TestQueue (0.1s)' }];
     const same = (failure: Failure, test = said): Outcome =>
-      brokenBy(failure, { output: test, seen: [seenOf({ failure: 'answer-lost', parts })] });
+      brokenBy(failure, { output: test, seen: [seenOf({ ...failure, failure: failure.kind })] });
     writeAccepted(file, none, findingsOf([same(lost)], [], none));
     const isKnown = (outcome: Outcome): boolean =>
       findingsOf([outcome], [], readAccepted(file)).findings[0]!.isAccepted;
 
     expect(isKnown(same(next))).toBe(true);
+    expect(isKnown(same({ ...next, kind: 'refused' }))).toBe(true);
     expect(isKnown(same(next, [{ at: 0, text: '--- FAIL: TestOther (0.1s)' }]))).toBe(false);
     writeFileSync(file, '{}');
     expect(() => readAccepted(file)).toThrow(`${file} has no accepted findings`);
@@ -264,7 +274,7 @@ describe('the report', () => {
     expect(renderFindings(found, ['true'])).toContain(`
     406 ms  B  Put n6   taken
          …
-    900 ms  C  Put a   taken  <- sent again
+    900 ms  C  Put a   taken
 `);
   });
 
@@ -328,6 +338,24 @@ describe('the report', () => {
     expect(reportOf(hit, seenOf({ at: 900 }))).not.toContain('It helps');
   });
 
+  it.each([
+    ['lease-expired', 'write', 'The leases of the program ended just before this request:'],
+    ['overtaken', 'watch', 'It helps to watch from the revision behind the one that you have read'],
+  ] as const)('has words of its own for %s at a %s', (kind, sort, words) => {
+    const outcome = brokenBy({ ...lost, kind }, { seen: [seenOf({ failure: kind, sort })] });
+
+    expect(renderFindings(findingsOf([outcome], [], none), ['true'])).toContain(words);
+  });
+
+  it('tells why a request that came could not fail', () => {
+    const seen = [seenOf({ problem: 'it came from no process that may be killed' })];
+    const missed: Outcome = { ...brokenBy(lost, { seen }), verdict: 'missed' };
+
+    expect(renderFindings(findingsOf([missed], [], none), ['true'])).toMatch(
+      /^Nothing was tried: it came from no process that may be killed\n/,
+    );
+  });
+
   it('names what the program sent in place of the request that did not come', () => {
     const missed: Outcome = { ...brokenBy(lost), verdict: 'missed' };
     const seen = ['Get a', 'Put queue/1'].map((name) => seenOf({ name, text: name }));
@@ -347,7 +375,7 @@ describe('the report', () => {
     writeJunit(junit, found, ['true']);
 
     expect(renderFindings(found, ['true'])).toBe(
-      'Your program survived 1 of 3 failures\n\n' +
+      'Too little was tried: your program survived 1 of 3 failures\n\n' +
         '✓ survived: answer lost (1)\n- no time for 2 failures, --time gives more:\n' +
         '    Put queue/0#2=answer-lost\n    Put queue/0#2=answer-lost\n',
     );
@@ -356,10 +384,6 @@ describe('the report', () => {
     expect(readFileSync(page, 'utf8')).toContain('Too little was tried');
     expect(readFileSync(junit, 'utf8')).toMatch(/tests="4" failures="0" skipped="2" errors="1"/);
     expect(verdictOf(findingsOf([survived], [other], none))).toBe('survived');
-    expect(renderFindings(findingsOf([survived], [], none, { similar: [other] }), ['true'])).toBe(
-      'Your program survived the failure\n\n✓ survived: answer lost (1)\n' +
-        '- not tried: 1 failure like these\n',
-    );
     expect(verdictOf(findingsOf([], [], none))).toBe('untested');
     expect(verdictOf(findingsOf([survived], [], none, { failsAlone: true }))).toBe('untested');
   });

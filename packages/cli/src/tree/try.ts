@@ -46,7 +46,8 @@ it, or the program dies (--kill). It finds the store by
 ETCD_ENDPOINTS, ETCDCTL_ENDPOINTS and CORRAL_URL. Requests that only prepare or check a test may go
 to CORRAL_DIRECT_ENDPOINTS, where nothing fails.
   corral try -- go test ./...
-Exit codes: 0 survived what was tried, 6 too little was tried, 9 a finding that corral-try.json does not have.`,
+Exit codes: 0 survived what was tried, 6 no verdict, as when too little was tried,
+9 a finding that corral-try.json does not have.`,
     )
     .action(async (words: readonly string[], flags: TryFlags) =>
       exit(await (await import('../commands/try/try.js')).runTry(words, flags, context)),

@@ -1,5 +1,5 @@
 // The words of `corral try` before its search, and after one for which there was no time.
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { inProcess, newHome } from '../run.js';
@@ -44,6 +44,33 @@ it('has survived nothing where the program no longer sends the request that is t
 
   expect(stdout).toMatch(/^Your program did not send the request, so nothing was tried\n/);
   expect(code).toBe(6);
+});
+
+it('kills the program at a write, and calls an accepted finding no failure in any form', async () => {
+  const put = (key: string): string => `curl -sf -XPUT "$CORRAL_URL/v2/keys/${key}" -dvalue=1`;
+  writeFileSync(join(home, 'worker.sh'), `${put('taken')}; ${put('done')}`);
+  const script = 'sh worker.sh; curl -sf "$CORRAL_URL/v2/keys/done"';
+  const failure = 'PUT /v2/keys/done#1=killed-before';
+  const options = ['--central', '1', '--kill', 'worker.sh', '--only', failure, '--accept'];
+  const words = ['try', ...options, '-o', 'json', '--junit', 'a.xml', '--', 'sh', '-c', script];
+  const { code, stdout } = await inProcess(words, { home, environment });
+
+  expect(JSON.parse(stdout)).toMatchObject({
+    verdict: 'survived',
+    findings: [{ id: failure, isAccepted: true, failed: 3 }],
+  });
+  expect(readFileSync(join(home, 'a.xml'), 'utf8')).toContain('failures="0" skipped="1"');
+  expect(code).toBe(0);
+  rmSync(join(home, 'corral-try.json'));
+});
+
+it('gives its members the settings of --set', async () => {
+  const script = `curl -s "$CORRAL_URL/v3/kv/put" -d '{"key":"YQ==","value":"${'A'.repeat(4_000)}"}'`;
+  const options = ['--central', '1', '--set', 'max-request-bytes=1000'];
+  const words = ['try', ...options, '--', 'sh', '-c', `${script}; false`];
+  const { stderr } = await inProcess(words, { home, environment });
+
+  expect(stderr).toContain('request is too large');
 });
 
 it('gives each run a cluster as after a boot, also when the tests turn on passwords', async () => {

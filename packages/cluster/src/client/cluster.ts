@@ -448,12 +448,12 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * The next request of that name fails, as `corral try` names it; a star stands for any text. `hit` of the answer
-   * waits for it. Only programs with the addresses of `witnessed` are hit. Throws ClusterError E_CONFIG while there is
-   * none.
+   * The next request of that name fails, or the `count`th from now on. Names are those of `corral try`; a star stands
+   * for any text. `hit` of the answer waits for it. Only programs with the addresses of `witnessed` are hit. Throws
+   * ClusterError E_CONFIG while there is none.
    */
-  failNext(request: string, kind: FailureKind): Promise<ComingRequest> {
-    return this.#witnessed.failNext(request, kind);
+  failNext(request: string, kind: FailureKind, count = 1): Promise<ComingRequest> {
+    return this.#witnessed.failNext(request, kind, count);
   }
 
   /** A client that knows every running node's store, or those of one role. */

@@ -55,13 +55,13 @@ export class Witnessed {
   }
 
   /** Throws ClusterError E_CONFIG where no program can have the addresses yet. */
-  async failNext(request: string, kind: FailureKind): Promise<ComingRequest> {
+  async failNext(request: string, kind: FailureKind, count = 1): Promise<ComingRequest> {
     if (this.#witness === undefined) {
       throw new ClusterError('E_CONFIG', 'no request can fail: none comes through a witness', {
         remedies: ['give your program the addresses of cluster.witnessed()'],
       });
     }
-    const { came } = (await this.#witness).failNext(request, kind);
+    const { came } = (await this.#witness).failNext(request, kind, count);
     return {
       async hit({ within = 15_000 } = {}) {
         const timeoutMs = milliseconds(within);

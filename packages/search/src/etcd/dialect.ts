@@ -1,5 +1,5 @@
 // Failures of etcd in words for people.
-import type { FailureKind } from '@corral/witness';
+import type { FailureKind, Seen } from '@corral/witness';
 import { sentAgain } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Dialect, FailureWords } from '../runs/protocol.js';
@@ -46,7 +46,7 @@ const failureWords: Readonly<Partial<Record<FailureKind, FailureWords>>> = {
     helps: tryAgain,
   },
   overtaken: {
-    story: 'While this request was on its way, somebody else wrote the same key:',
+    story: 'While this request was on its way, another request wrote the same key:',
     helps: 'write in a transaction, on the condition that the key is as you have read it',
   },
   'killed-before': {
@@ -63,11 +63,18 @@ const failureWords: Readonly<Partial<Record<FailureKind, FailureWords>>> = {
   },
 };
 
+const overtakenWatch: FailureWords = {
+  story: 'While this watch was on its way, another request wrote one of its keys:',
+  helps: 'watch from the revision behind the one that you have read',
+};
+
 export const etcdDialect: Dialect = {
   server: 'Store',
   ofTest:
     'If your test itself sent this request, let it use CORRAL_DIRECT_ENDPOINTS: none fails there.',
-  wordsOf: (kind) => failureWords[kind],
+  wordsOf: (kind, hit) =>
+    kind === 'overtaken' && hit?.sort === 'watch' ? overtakenWatch : failureWords[kind],
+  looseName,
   explain,
   momentsOf: (shown) => (shown.failure?.kind === 'late-start' ? momentsOf(shown) : []),
 };
@@ -93,4 +100,14 @@ function explain(shown: Attempt): readonly string[] {
     return [`The program asked ${hits.length} times within ${seconds} s, and gave up.`];
   }
   return [];
+}
+
+/** A mend mostly changes the condition of a transaction, and keeps its last key. */
+function looseName(name: string, { seen }: Attempt): string {
+  const [, key] = /^Txn: .* ([^\s*]+)$/.exec(name) ?? [];
+  const hit = seen.findIndex(({ failure }) => failure !== undefined);
+  if (key === undefined || hit === -1) return name;
+  const isOther = (one: Seen): boolean =>
+    one.name !== name && one.name.startsWith('Txn: ') && one.name.endsWith(key);
+  return seen.slice(0, hit).some(isOther) ? name : `Txn: *${key}`;
 }

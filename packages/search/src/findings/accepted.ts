@@ -41,3 +41,8 @@ export function writeAccepted(path: string, before: ReadonlySet<string>, now: Fi
   const file: AcceptedFile = { version: 1, accepted };
   writeFileSync(path, `${JSON.stringify(file, null, 2)}\n`);
 }
+
+/** As a search sees them after `writeAccepted`. */
+export function withAccepted(found: Findings): Findings {
+  return { ...found, findings: found.findings.map((one) => ({ ...one, isAccepted: true })) };
+}

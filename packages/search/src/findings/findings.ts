@@ -4,10 +4,11 @@ import type { Failure } from '@corral/witness';
 import type { Attempt } from '../runs/attempt.js';
 import { givesUp } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
-import { failedTests } from '../runs/failed-tests.js';
+import { failedTests, reasonIn } from '../runs/failed-tests.js';
 import { idOf } from '../runs/failure-id.js';
 
 const lastRequests = 3;
+const reasonMost = 10;
 
 export type Finding = {
   readonly outcome: Outcome;
@@ -85,25 +86,30 @@ function sameEnds(outcomes: readonly Outcome[]): readonly (readonly Outcome[])[]
 
 function endOf({ failure, shown: { output, seen } }: Outcome): string {
   const lines = output.map(({ text }) => text);
-  const tests = failedTests(lines);
+  const tests = failedTests(lines).toSorted();
+  // Numbers in it are times, mostly.
+  const reason = reasonIn(lines, reasonMost).map((line) => line.replace(/\d+/g, '*'));
+  const hit = seen.find((one) => one.failure !== undefined);
+  if (hit === undefined || tests.length + reason.length === 0) return idOf(failure);
   const last = seen.slice(-lastRequests);
-  // What follows from the failure at once is no end of its own.
-  const isNear = last.length < lastRequests || last.some((one) => one.failure !== undefined);
-  if (tests.length === 0 || isNear) return idOf(failure);
+  // What follows from the failure at once is no end of its own: there the request itself has to be alike.
+  if (last.length < lastRequests || last.some((one) => one.failure !== undefined)) {
+    return [...tests, ...reason, classOf(hit)].join('\n');
+  }
   const requests = last.map((one) => `${classOf(one)}: ${one.answer}`).toSorted();
-  return [...tests.toSorted(), ...requests].join('\n');
+  return [...(tests.length > 0 ? tests : reason), ...requests].join('\n');
 }
 
 /**
- * The tests that fail, the kind of failure, and the class of the request: with a race, one bug shows at another request
- * each time. Without names of tests it is the failure itself.
+ * The tests that fail, and the class of the request: with a race, one bug shows at another request each time. Without
+ * names of tests it is the failure itself.
  */
 export function bugOf({ failure, shown: { output, seen } }: Outcome): string {
   const tests = failedTests(output.map(({ text }) => text));
   const hit = seen.find((one) => one.failure !== undefined);
   return tests.length === 0 || hit === undefined
     ? idOf(failure)
-    : `${tests.toSorted().join(', ')}: ${failure.kind}: ${classOf(hit)}`;
+    : `${tests.toSorted().join(', ')}: ${classOf(hit)}`;
 }
 
 /** Those that say the same: of a program that gives up when the leader dies, but at no other failure, those alone. */

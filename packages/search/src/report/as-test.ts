@@ -2,6 +2,8 @@
 import { basename } from 'node:path';
 import { shellWord } from '@corral/kit';
 import type { Failure } from '@corral/witness';
+import type { Attempt } from '../runs/attempt.js';
+import { dialectOf } from './words.js';
 
 export type AsTest = {
   /** `In a Go test` */
@@ -15,6 +17,7 @@ type Language = {
   readonly give: (failure: Failure) => AsTest;
 };
 
+const noneFailed = 'no request of that name came, so none failed';
 const vitest: Language = { programs: /^vitest\b/, give: inVitest };
 const languages: readonly Language[] = [
   { programs: /^(go|gotestsum|ginkgo|.+\.test)$/, give: inGo },
@@ -24,10 +27,20 @@ const languages: readonly Language[] = [
 ];
 
 /** Undefined for what hits no single request, and for the death of a process, which only a search can bring about. */
-export function asTest(failure: Failure, command: readonly string[]): AsTest | undefined {
-  const { kind, times = 1 } = failure;
+export function asTest(
+  failure: Failure,
+  command: readonly string[],
+  shown?: Attempt,
+): AsTest | undefined {
+  const { kind, count, times = 1 } = failure;
   if (kind === 'late-start' || kind.startsWith('killed-') || times > 1) return undefined;
-  return languageOf(command)?.give(failure) ?? inShell(failure);
+  const name = shown === undefined ? failure.name : dialectOf(shown).looseName(failure.name, shown);
+  const { where, lines } = (languageOf(command)?.give ?? inShell)({ ...failure, name });
+  // A search counts from the start of the command, and these lines from their place.
+  return {
+    where: count > 1 ? `${where}, before the first such request of your tests` : where,
+    lines,
+  };
 }
 
 function languageOf(command: readonly string[]): Language | undefined {
@@ -40,11 +53,10 @@ function languageOf(command: readonly string[]): Language | undefined {
     .find((language) => language !== undefined);
 }
 
-function inVitest(failure: Failure): AsTest {
-  const { name, count, kind } = failure;
-  // The test library knows the next request alone.
-  if (count > 1) return inJavaScript(failure);
-  return { where: 'In vitest', lines: [`await cluster.failNext(${quoted(name)}, '${kind}')`] };
+function inVitest({ name, count, kind }: Failure): AsTest {
+  const more = count > 1 ? `, ${count}` : '';
+  const lines = [`await cluster.failNext(${quoted(name)}, '${kind}'${more})`];
+  return { where: 'In vitest', lines };
 }
 
 function inGo({ name, count, kind }: Failure): AsTest {
@@ -61,28 +73,35 @@ function inPython({ name, count, kind }: Failure): AsTest {
 
 function inJava(failure: Failure): AsTest {
   const lines = [
-    'var url = URI.create(System.getenv("CORRAL_API_URL") + "/fail-next");',
+    'var client = HttpClient.newHttpClient();',
+    'var url = System.getenv("CORRAL_API_URL") + "/fail-next";',
     `var body = HttpRequest.BodyPublishers.ofString(${quoted(orderOf(failure))});`,
-    'var order = HttpRequest.newBuilder(url).header("Content-Type", "application/json").POST(body);',
-    'HttpClient.newHttpClient().send(order.build(), HttpResponse.BodyHandlers.discarding());',
+    'var order = HttpRequest.newBuilder(URI.create(url)).header("Content-Type", "application/json").POST(body);',
+    'var id = client.send(order.build(), HttpResponse.BodyHandlers.ofString()).body().replaceAll("^.\\"id\\":(\\\\d+).*", "$1");',
+    '// here your program works',
+    'var question = HttpRequest.newBuilder(URI.create(url + "/" + id + "?waitMs=1000")).build();',
+    'var answer = client.send(question, HttpResponse.BodyHandlers.ofString()).body();',
+    `if (!answer.contains("\\"hit\\":{")) throw new AssertionError("${noneFailed}");`,
   ];
   return { where: 'In a Java test, with java.net.http', lines };
 }
 
 function inJavaScript(failure: Failure): AsTest {
   const lines = [
-    'await fetch(`${process.env.CORRAL_API_URL}/fail-next`, {',
-    "  method: 'POST',",
-    "  headers: { 'Content-Type': 'application/json' },",
-    `  body: JSON.stringify(${orderOf(failure)}),`,
-    '});',
+    'const url = `${process.env.CORRAL_API_URL}/fail-next`;',
+    "const headers = { 'Content-Type': 'application/json' };",
+    `const body = JSON.stringify(${orderOf(failure)});`,
+    "const { id } = await (await fetch(url, { method: 'POST', headers, body })).json();",
+    '// here your program works',
+    'const { hit } = await (await fetch(`${url}/${id}?waitMs=1000`)).json();',
+    `if (!hit) throw new Error('${noneFailed}');`,
   ];
   return { where: 'In a JavaScript test', lines };
 }
 
 function inShell(failure: Failure): AsTest {
   const order = shellWord(orderOf(failure));
-  return { where: 'In a shell', lines: [`curl --json ${order} "$CORRAL_API_URL/fail-next"`] };
+  return { where: 'In a shell', lines: [`curl -f --json ${order} "$CORRAL_API_URL/fail-next"`] };
 }
 
 /** What the HTTP API takes. */

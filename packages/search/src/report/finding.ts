@@ -1,9 +1,9 @@
 // One finding for people: what the test lost, how that came, and how to see it again.
 import { shellWord } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import type { Failure } from '@corral/witness';
 import type { Finding } from '../findings/findings.js';
 import type { Attempt } from '../runs/attempt.js';
+import type { Outcome } from '../runs/examine.js';
 import { failedTests, reasonIn } from '../runs/failed-tests.js';
 import { idOf } from '../runs/failure-id.js';
 import { adviceOn } from './advice.js';
@@ -33,7 +33,7 @@ export function renderFinding(
     adviceOn(finding)
       .map((line) => `  ${line}\n`)
       .join('') +
-    `${othersOf(finding)}  Again:  ${again}\n${inTest(failure, command)}`
+    `${othersOf(finding)}  Again:  ${again}\n${inTest(finding.outcome, command)}`
   );
 }
 
@@ -55,8 +55,8 @@ function othersOf({ alike, givesUp }: Finding): string {
   return `  It ends in the same way with:\n${ids.join('')}${more > 0 ? `    and ${more} more\n` : ''}`;
 }
 
-function inTest(failure: Failure, command: readonly string[]): string {
-  const { where = '', lines = [] } = asTest(failure, command) ?? {};
+function inTest({ failure, shown }: Outcome, command: readonly string[]): string {
+  const { where = '', lines = [] } = asTest(failure, command, shown) ?? {};
   const [first, ...more] = lines;
   if (first === undefined) return '';
   if (more.length === 0) return `  ${where}:  ${first}\n`;

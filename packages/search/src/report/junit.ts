@@ -1,44 +1,39 @@
 // Findings as JUnit's XML, which CI services read.
 import { writeFileSync } from 'node:fs';
-import { verdictOf } from '../findings/verdict.js';
+import { judge } from '../findings/verdict.js';
+import type { Outcome } from '../runs/examine.js';
 import { idOf } from '../runs/failure-id.js';
 import type { Findings } from '../findings/findings.js';
-import { wordsOf } from './words.js';
+import { ratesOf, wordsOf } from './words.js';
 
 export function writeJunit(path: string, found: Findings, command: readonly string[]): void {
-  const { findings, survived, unclear, missed, untried } = found;
-  const broken = findings.filter(({ isAccepted }) => !isAccepted);
-  const cases = [
-    ...broken.flatMap(({ outcome, alike }) =>
-      [outcome, ...alike].map((one) =>
-        caseOf(
-          idOf(one.failure),
-          one.shown.lengthMs,
-          `<failure message="${escape(wordsOf(one).story)}">${escape(one.shown.output.map(({ text }) => text).join('\n'))}</failure>`,
-        ),
-      ),
-    ),
-    ...survived.map(({ failure, shown }) => caseOf(idOf(failure), shown.lengthMs, '')),
-    ...unclear.map(({ failure, shown }) =>
-      caseOf(
-        idOf(failure),
-        shown.lengthMs,
-        skipped('no clear answer, since it fails by itself, too'),
-      ),
-    ),
-    ...missed.map(({ failure }) => caseOf(idOf(failure), 0, skipped('the request did not come'))),
+  const { findings, survived, unclear, missed, untried, similar } = found;
+  const outcomesOf = (isAccepted: boolean): readonly Outcome[] =>
+    findings.flatMap((one) => (one.isAccepted === isAccepted ? [one.outcome, ...one.alike] : []));
+  const ran = ({ failure, shown }: Outcome, content: string): string =>
+    caseOf(idOf(failure), shown.lengthMs, content);
+  const failed = outcomesOf(false).map((one) => ran(one, failureOf(one)));
+  const left = [
+    ...outcomesOf(true).map((one) => ran(one, skipped('the finding was accepted'))),
+    ...unclear.map((one) => ran(one, skipped(`no clear answer: ${ratesOf(one)}`))),
+    ...missed.map((one) => ran(one, skipped('the request did not come'))),
     ...untried.map((failure) => caseOf(idOf(failure), 0, skipped('there was no time for it'))),
+    ...similar.map((failure) => caseOf(idOf(failure), 0, skipped('one like it was tried'))),
   ];
-  const isUntested = verdictOf(found) === 'untested';
-  if (isUntested)
-    cases.push(caseOf('enough was tried', 0, '<error message="too little was tried"/>'));
-  const failures = cases.filter((one) => one.includes('<failure')).length;
-  const left = unclear.length + missed.length + untried.length;
+  const { verdict, said } = judge(found);
+  const error = `<error message="${escape(said)}"/>`;
+  const errors = verdict === 'untested' ? [caseOf('enough was tried', 0, error)] : [];
+  const cases = [...failed, ...survived.map((one) => ran(one, '')), ...left, ...errors];
   const name = escape(command.join(' '));
   writeFileSync(
     path,
-    `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites>\n<testsuite name="${name}" tests="${cases.length}" failures="${failures}" skipped="${left}" errors="${isUntested ? 1 : 0}">\n${cases.join('')}</testsuite>\n</testsuites>\n`,
+    `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites>\n<testsuite name="${name}" tests="${cases.length}" failures="${failed.length}" skipped="${left.length}" errors="${errors.length}">\n${cases.join('')}</testsuite>\n</testsuites>\n`,
   );
+}
+
+function failureOf(outcome: Outcome): string {
+  const output = outcome.shown.output.map(({ text }) => text).join('\n');
+  return `<failure message="${escape(wordsOf(outcome).story)}">${escape(output)}</failure>`;
 }
 
 function skipped(why: string): string {

@@ -33,5 +33,6 @@ export function objectOf(found: Findings, command: readonly string[]): object {
     missed: found.missed.map(short),
     untried: found.untried.map(idOf),
     similar: found.similar.map(idOf),
+    problems: found.problems.map(({ message }) => message),
   };
 }

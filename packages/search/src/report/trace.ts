@@ -1,7 +1,7 @@
 // The requests that tell how a failure did harm, with the client that sent each.
 import { haveCommonKeys } from '@corral/witness';
 import type { Seen } from '@corral/witness';
-import { sentAgain } from '../runs/attempt.js';
+import { cameFirst, sentAgain } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import { dialectOf, saidOf } from './words.js';
 
@@ -14,8 +14,9 @@ type Row = { readonly first: Seen; last: Seen; times: number };
 export function traceOf(shown: Attempt): string {
   const { seen, failure } = shown;
   const hit = seen.find((one) => one.failure !== undefined);
-  const second = hit === undefined ? undefined : sentAgain(hit, seen);
-  const secondMark = failure?.kind === 'overtaken' ? '  <- the other one' : '  <- sent again';
+  const isHeld = failure?.kind === 'overtaken';
+  const second = hit && (isHeld ? cameFirst : sentAgain)(hit, seen);
+  const secondMark = isHeld ? '  <- the other one' : '  <- sent again';
   const rows = rowsOf(seen, hit);
   const chosen = chosenOf(rows, hit);
   const hasClients = new Set(seen.map(({ client }) => client)).size > 1;

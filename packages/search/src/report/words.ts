@@ -31,6 +31,10 @@ export function wordsOf({ failure: { kind }, shown }: Outcome): FailureWords {
   return words;
 }
 
+export function ratesOf({ failed, tries, plainFailed, plainTries }: Outcome): string {
+  return `failed ${failed} of ${tries} times with it, ${plainFailed} of ${plainTries} without`;
+}
+
 export function saidOf({ answer, failure }: Seen): string {
   const said = [answer, failure === undefined ? undefined : shortWords[failure]];
   return said.filter((one) => one !== undefined).join(', ') || 'no answer';

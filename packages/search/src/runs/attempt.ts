@@ -1,4 +1,5 @@
 // One run of a command, with everything that it and the witness said.
+import { haveCommonKeys } from '@corral/witness';
 import type { Failure, Seen } from '@corral/witness';
 
 /** A line of output. `at` is a wall time in milliseconds; the text is without colours. */
@@ -28,7 +29,19 @@ export function compilingMs(plain: readonly Pick<Attempt, 'lengthMs'>[]): number
   return Math.max(0, (plain[0]?.lengthMs ?? 0) - usualLengthMs(plain));
 }
 
-/** The first request after `hit` that asks for the same. */
+/** The first request after `hit` in which its client asks for the same. */
 export function sentAgain(hit: Seen, seen: readonly Seen[]): Seen | undefined {
-  return seen.find((one) => one.at > hit.at && one.text === hit.text);
+  const later = seen.filter(({ at }) => at > hit.at);
+  // A script starts another process of the same words for it, which is another client.
+  const isGone = hit.process !== undefined && later.every(({ client }) => client !== hit.client);
+  return later.find(
+    ({ text, client, process }) =>
+      text === hit.text && (isGone ? process === hit.process : client === hit.client),
+  );
+}
+
+/** The first request after `hit` that has written one of its keys. */
+export function cameFirst(hit: Seen, seen: readonly Seen[]): Seen | undefined {
+  const later = seen.slice(seen.indexOf(hit) + 1);
+  return later.find(({ wrote = [] }) => haveCommonKeys(wrote, hit.keys ?? []));
 }

@@ -34,7 +34,7 @@ export type PlainRuns = {
   shown?: Attempt;
 };
 
-/** Adds its runs without the failure to `plain`. */
+/** Adds its runs without the failure to `plain`. A run that `signal` has cut says nothing, and is not counted. */
 export async function examine(
   failure: Failure,
   run: (failure?: Failure) => Promise<Attempt>,
@@ -44,9 +44,10 @@ export async function examine(
   /** Its own ones: what passed before may fail in each run since. */
   const since = { tries: 0, failed: 0 };
   let shown: Attempt | undefined;
+  const isCut = (): boolean => signal?.aborted === true;
   const again = async (): Promise<Attempt> => {
     const attempt = await run(failure);
-    if (!isReached(attempt)) return attempt;
+    if (isCut() || !isReached(attempt)) return attempt;
     counts.tries += 1;
     if (attempt.code !== 0) counts.failed += 1;
     if (attempt.code !== 0 || shown === undefined) shown = attempt;
@@ -54,6 +55,7 @@ export async function examine(
   };
   const runPlainly = async (): Promise<void> => {
     const attempt = await run();
+    if (isCut()) return;
     const failed = attempt.code === 0 ? 0 : 1;
     if (failed === 0) plain.shown = attempt;
     for (const runs of [plain, since]) {
@@ -66,15 +68,16 @@ export async function examine(
     return { failure, verdict, ...counts, plainTries, plainFailed, shown: shown ?? last };
   };
   const first = await again();
-  if (!isReached(first)) return outcome('missed', first);
+  if (counts.tries === 0) return outcome('missed', first);
   if (first.code === 0) return outcome('survived', first);
   let missed = 0;
-  while (missed < triesMost && signal?.aborted !== true) {
+  while (missed < triesMost && !isCut()) {
     if (since.tries > 0) {
       if (isCause(outcome('broken', first))) return outcome('broken', first);
       if (counts.tries >= triesMost) break;
+      if (counts.tries >= hopeless.tries && !isSuspect(outcome('unclear', first))) break;
       const chance = chanceOf({ ...counts, plainTries: since.tries, plainFailed: since.failed });
-      if (counts.tries >= hopeless.tries && chance > hopeless.chance) break;
+      if (counts.tries >= hopeless.tries && since.failed > 0 && chance > hopeless.chance) break;
     }
     if (counts.tries >= triesFirst && since.tries <= counts.tries - triesFirst) await runPlainly();
     else if (!isReached(await again())) missed += 1;
@@ -87,6 +90,12 @@ export function judgedAnew(outcome: Outcome, { tries, failed }: PlainRuns): Outc
   if (outcome.verdict !== 'broken') return outcome;
   const anew = { ...outcome, plainTries: tries, plainFailed: failed };
   return isCause(anew) ? anew : { ...anew, verdict: 'unclear' };
+}
+
+/** The runs speak for the failure as the cause, and are too few to prove it. One end in many does not. */
+export function isSuspect(counts: Counts): boolean {
+  if (counts.plainFailed > 0) return chanceOf(counts) <= hopeless.chance;
+  return counts.failed > 1 || (counts.failed === 1 && counts.tries < hopeless.tries);
 }
 
 function isCause(counts: Counts): boolean {

@@ -38,6 +38,8 @@ export interface Dialect {
   wordsOf(kind: FailureKind, hit: Seen | undefined): FailureWords | undefined;
   /** Why the run failed, only where its trace proves that. */
   explain(shown: Attempt): readonly string[];
+  /** For a test: with stars for what a mend is likely to change, as far as it still names the request that failed. */
+  looseName(name: string, shown: Attempt): string;
   /** The first one is the failure. */
   momentsOf(shown: Attempt): readonly Moment[];
 }

@@ -45,6 +45,7 @@ export type Searched = {
 
 /** What timers take. */
 const timerMsMax = 2 ** 31 - 1;
+const marks = { survived: '✓', broken: '✗', unclear: '?', missed: '-' };
 
 /** In their order, until the time is over or somebody calls it off: that ends the runs under way, too. */
 export async function search(stages: readonly Stage[], work: Work): Promise<Searched> {
@@ -54,31 +55,37 @@ export async function search(stages: readonly Stage[], work: Work): Promise<Sear
   const leftMs = Math.min(Math.max(0, end - systemClock.now()), timerMsMax);
   const timer = systemClock.setTimer(leftMs, () => timeIsUp.abort());
   const { vocabulary, limitMs, plain } = work.known;
-  const waiting = [...work.cases];
-  const outcomes: Outcome[] = [];
+  const outcomes = new Map<Failure, Outcome>();
   const problems: Error[] = [];
-  const isOver = (): boolean => signal.aborted;
-  const searchOn = async (stage: Stage): Promise<void> => {
-    while (!isOver()) {
-      const next = waiting.shift();
-      if (next === undefined) return;
-      const run = (failure?: Failure): Promise<Attempt> =>
-        stage.run({ failure, vocabulary, limitMs, signal });
-      const outcome = await examine(next, run, { signal, plain }).catch((error: unknown) => {
+  const working = new Set(stages);
+  const searchOn = async (stage: Stage, waiting: Failure[]): Promise<void> => {
+    const run = (failure?: Failure): Promise<Attempt> =>
+      stage.run({ failure, vocabulary, limitMs, signal });
+    for (let next = waiting.shift(); next !== undefined && !isOver(); next = waiting.shift()) {
+      try {
+        const outcome = await examine(next, run, { signal, plain });
+        // Runs that came to their end count, also when the time is over.
+        if (isOver() && (outcome.failed === 0 || outcomes.has(next))) return;
+        outcomes.set(next, outcome);
+        say(`  ${marks[outcome.verdict]} ${idOf(next)}\n`);
+      } catch (error) {
+        if (isOver()) return;
         problems.push(error as Error);
-        return errorMessage(error);
-      });
-      // A run that was cut says nothing of the program.
-      if (isOver()) return;
-      if (typeof outcome === 'string') {
-        say(`  ! ${idOf(next)}: ${outcome}\n`);
+        working.delete(stage);
+        say(`  ! ${idOf(next)}: ${errorMessage(error)}\n`);
         return;
       }
-      outcomes.push(outcome);
-      const mark = { survived: '✓', broken: '✗', unclear: '?', missed: '-' }[outcome.verdict];
-      say(`  ${mark} ${idOf(next)}\n`);
     }
   };
-  await Promise.all(stages.map(searchOn)).finally(() => timer.cancel());
-  return { outcomes: outcomes.map((one) => judgedAnew(one, plain)), problems };
+  const isOver = (): boolean => signal.aborted;
+  const searchFor = (waiting: Failure[]): Promise<unknown> =>
+    Promise.all([...working].map((stage) => searchOn(stage, waiting)));
+  await searchFor([...work.cases]);
+  // The command has failed by itself since, so that their runs prove too little.
+  const doubted = [...outcomes.values()].filter(
+    (one) => judgedAnew(one, plain).verdict !== one.verdict,
+  );
+  await searchFor(doubted.map(({ failure }) => failure));
+  timer.cancel();
+  return { outcomes: [...outcomes.values()].map((one) => judgedAnew(one, plain)), problems };
 }

@@ -104,7 +104,7 @@ it('a search without findings has a page that says what it has shown', () => {
     /✓ Your program survived the failure Survived: 1 Put a#1=refused/,
   );
   expect(wordsOf(pageOf(findingsOf([survived], [failure, failure], new Set())))).toMatch(
-    /\? Your program survived 1 of 3 failures Too little was tried/,
+    /\? Too little was tried: your program survived 1 of 3 failures/,
   );
 });
 

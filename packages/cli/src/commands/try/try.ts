@@ -11,11 +11,12 @@ import {
   renderFindings,
   searchWhole,
   verdictOf,
+  withAccepted,
   writeAccepted,
   writeFindingsPage,
   writeJunit,
 } from '@corral/search';
-import type { Findings } from '@corral/search';
+import type { Findings, Verdict } from '@corral/search';
 import type { Failure } from '@corral/witness';
 import type { Context } from '../../context/context.js';
 import { show, tell } from '../../context/context.js';
@@ -79,9 +80,8 @@ export async function runTry(
     const protocol = etcdProtocol(wishes);
     const { signal } = context;
     const found = await searchWhole({ ...wishes, protocol, open, kill: flags.kill, signal, say });
-    await report(found, wishes, { command, flags, context });
-    const verdict = verdictOf(found);
-    if (verdict === 'broken' && flags.accept !== true) return 9;
+    const verdict = await report(found, wishes, { command, flags, context });
+    if (verdict === 'broken') return 9;
     if (context.signal.aborted) return 130;
     const [problem] = found.problems;
     if (problem !== undefined) throw problem;
@@ -118,11 +118,13 @@ function wishesOf(flags: TryFlags, context: Context): Wishes {
   };
 }
 
+/** Gives the verdict, which all forms say: with --accept, that about accepted findings. */
 async function report(
-  found: Findings,
+  searched: Findings,
   { form, accepted, junitPath, pagePath }: Wishes,
   { command, flags, context }: { command: readonly string[]; flags: TryFlags; context: Context },
-): Promise<void> {
+): Promise<Verdict> {
+  const found = flags.accept === true ? withAccepted(searched) : searched;
   if (flags.accept === true) writeAccepted(resolve(context.folder, acceptedName), accepted, found);
   const options = [
     ...optionsOf(flags),
@@ -130,8 +132,13 @@ async function report(
   ];
   if (junitPath !== undefined) writeJunit(junitPath, found, command);
   if (pagePath !== undefined) writeFindingsPage(pagePath, found, command, options);
-  if (form === 'table') show(context, renderFindings(found, command, options));
+  // People see what they accept.
+  if (form === 'table') show(context, renderFindings(searched, command, options));
   else await printObject(context, form, objectOf(found, command));
+  const written = [flags.accept === true ? acceptedName : undefined, flags.junit, flags.page];
+  const names = written.filter((name) => name !== undefined);
+  if (names.length > 0 && flags.quiet !== true) tell(context, `wrote ${names.join(', ')}\n`);
+  return verdictOf(found);
 }
 
 /** People stop at a single failure with a debugger: with --only, neither a run nor the search ends by itself. */

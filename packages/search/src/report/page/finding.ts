@@ -26,7 +26,7 @@ export function renderFinding(finding: Finding, told: Told): string {
   const { failure, shown } = outcome;
   const { id, plain, command, options } = told;
   const sentences = adviceOn(finding);
-  const test = asTest(failure, command);
+  const test = asTest(failure, command, shown);
   const again = [
     'corral try --only',
     shellWord(idOf(failure)),

@@ -3,10 +3,9 @@ import { writeFileSync } from 'node:fs';
 import { escapeHtml, htmlPage } from '@corral/checker';
 import type { Failure } from '@corral/witness';
 import type { Findings } from '../../findings/findings.js';
-import { verdictOf } from '../../findings/verdict.js';
+import { judge } from '../../findings/verdict.js';
 import type { Outcome } from '../../runs/examine.js';
 import { idOf } from '../../runs/failure-id.js';
-import { verdictSaid } from '../report.js';
 import { shortWords } from '../words.js';
 import { arrowSymbols } from './arrow-symbols.js';
 import { renderFinding } from './finding.js';
@@ -28,14 +27,11 @@ export function writeFindingsPage(
     const text = failure.name === '' ? short : `${short}: ${failure.name}`;
     return `<li><a href="#finding-${i + 1}">${escapeHtml(text)}</a></li>`;
   });
-  const verdict = verdictOf(found);
+  const { verdict, said } = judge(found);
   const body = [
     arrowSymbols,
     `<p class="note">${escapeHtml(title)}</p>`,
-    `<h1><b>${signs[verdict]}</b> ${escapeHtml(verdictSaid(found))}</h1>`,
-    verdict === 'untested'
-      ? '<p class="reason">Too little was tried to say whether your program survives.</p>'
-      : '',
+    `<h1><b>${signs[verdict]}</b> ${escapeHtml(said)}</h1>`,
     links.length > 1 ? `<nav aria-label="Findings"><ol>${links.join('')}</ol></nav>` : '',
     ...broken.map((finding, i) =>
       renderFinding(finding, { id: `finding-${i + 1}`, plain: found.plain, command, options }),
@@ -51,9 +47,9 @@ function restOf(found: Findings): readonly string[] {
   const accepted = found.findings.filter(({ isAccepted }) => isAccepted);
   const lists: readonly (readonly [string, readonly Failure[]])[] = [
     ['Survived', failures(found.survived)],
-    ['No clear answer, since it fails by itself, too', failures(found.unclear)],
+    ['No clear answer', failures(found.unclear)],
     ['Did not come again', failures(found.missed)],
-    ['Accepted before', failures(accepted.flatMap(({ outcome, alike }) => [outcome, ...alike]))],
+    ['Accepted', failures(accepted.flatMap(({ outcome, alike }) => [outcome, ...alike]))],
     ['No time for them, --time gives more', found.untried],
     ['Not tried, of requests like these', found.similar],
   ];

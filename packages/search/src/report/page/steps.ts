@@ -1,6 +1,6 @@
 // A run as the steps that its picture has, from top to bottom.
-import { haveCommonKeys } from '@corral/witness';
 import type { Seen } from '@corral/witness';
+import { cameFirst, sentAgain } from '../../runs/attempt.js';
 import type { Attempt } from '../../runs/attempt.js';
 import { dialectOf, saidOf } from '../words.js';
 import { arrowsOf } from './arrows.js';
@@ -51,9 +51,7 @@ function requestsOf(seen: readonly Seen[]): readonly Step[] {
   const hit = seen[place];
   if (hit === undefined) return seen.map(stepOf);
   const isHeld = hit.failure === 'overtaken';
-  const isSecond = (one: Seen): boolean =>
-    isHeld ? writesKeysOf(one, hit) : one.text === hit.text;
-  const second = seen.findIndex((one, i) => i > place && isSecond(one));
+  const second = seen.indexOf((isHeld ? cameFirst : sentAgain)(hit, seen) as Seen);
   const steps = seen.map((one, i): Step => {
     if (i === place) return { ...stepOf(one), mark: marks.hit };
     return i === second
@@ -92,8 +90,4 @@ function stepOf(seen: Seen): Step {
     isHit: failure !== undefined,
     isRoutine: sort !== 'write' && sort !== 'event',
   };
-}
-
-function writesKeysOf({ wrote = [] }: Seen, { keys = [] }: Seen): boolean {
-  return haveCommonKeys(wrote, keys);
 }
