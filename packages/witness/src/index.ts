@@ -12,5 +12,5 @@ export type { Vocabulary } from './names/vocabulary.js';
 export { haveCommonKeys } from './names/key-ranges.js';
 export { casesOf, racesOf, similarCasesOf } from './etcd/names/cases.js';
 export type { EtcdSeen } from './etcd/names/seen.js';
-export { classOf } from './names/seen.js';
-export type { Failure, FailureKind, Seen, Sort } from './names/seen.js';
+export { classOf, failureKinds } from './names/seen.js';
+export type { Failure, FailureKind, ProtocolName, Seen, Sort } from './names/seen.js';

@@ -1,4 +1,6 @@
 // Ports that nobody takes while a proxy is shut.
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { blockPortsMax, claimPortBlock } from '@corral/kit';
 
 /** They lie below those that the system gives to connections (32768 and up). */
@@ -10,4 +12,19 @@ let block: Promise<number> | undefined;
 export async function nextPort(): Promise<number> {
   const first = await (block ??= claimPortBlock(firstPort, process.pid));
   return first + (given++ % blockPortsMax);
+}
+
+/** The next one at which nobody listens now. */
+export async function freePort(): Promise<number> {
+  for (let tried = 1; ; tried += 1) {
+    const port = await nextPort();
+    const server = createServer();
+    try {
+      await once(server.listen({ host: '127.0.0.1', port }), 'listening');
+      await once(server.close(), 'close');
+      return port;
+    } catch (error) {
+      if (tried === blockPortsMax) throw error;
+    }
+  }
 }

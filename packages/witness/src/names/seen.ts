@@ -2,19 +2,32 @@
 import type { KeyRange } from './key-ranges.js';
 import type { Parts } from './phrase.js';
 
-export type FailureKind =
-  | 'answer-lost'
-  | 'refused'
-  | 'lease-expired'
-  | 'watch-ended'
-  | 'renewal-lost'
-  | 'watch-compacted'
-  | 'leader-killed'
-  | 'no-leader'
-  | 'overtaken'
-  | 'killed-before'
-  | 'killed-after'
-  | 'late-start';
+const ofAll = [
+  'answer-lost',
+  'refused',
+  'watch-ended',
+  'overtaken',
+  'killed-before',
+  'killed-after',
+] as const;
+
+/** The failures that each protocol has. */
+export const failureKinds = {
+  etcd: [
+    ...ofAll,
+    'lease-expired',
+    'renewal-lost',
+    'watch-compacted',
+    'leader-killed',
+    'no-leader',
+    'late-start',
+  ],
+  kubernetes: [...ofAll, 'throttled', 'conflict', 'stale-cache', 'watch-expired', 'restarted'],
+} as const;
+
+export type ProtocolName = keyof typeof failureKinds;
+export type FailureKind<Name extends ProtocolName = ProtocolName> =
+  (typeof failureKinds)[Name][number];
 
 /** The request of this name and count fails in this way. `late-start` hits no request: its name is '', its count 1. */
 export type Failure = {
@@ -55,6 +68,8 @@ export type Seen = {
   readonly process?: string;
   /** That process, or one that has started it, may be killed: it has the word that was asked for. */
   readonly isKillable?: boolean;
+  /** It is the test's own, and never fails. */
+  readonly isSpared?: boolean;
   /** What it may change, or reads where it changes nothing. */
   readonly keys?: readonly KeyRange[];
   /** What it has changed. */

@@ -1,7 +1,8 @@
 // The clients of a run: a letter for each, and the process that dies for `killed-before` and `killed-after`.
+import { basename } from 'node:path';
 import { processesBehind } from '../machine/processes.js';
-import type { Ports } from '../machine/processes.js';
-import { victimsAmong } from './victims.js';
+import type { Ports, Process } from '../machine/processes.js';
+import { isTestRunner, programOf, victimsAmong } from './victims.js';
 
 /** A connection of a client, to one of the members. */
 export interface Connection {
@@ -16,6 +17,10 @@ export type Client = {
   readonly letter: string;
   /** Its command line, where the system tells it. */
   readonly process?: string;
+  /** The name of its file or script, which is the same in each run. */
+  readonly program?: string;
+  /** Its process is a test runner, or the command itself. */
+  readonly isTest?: boolean;
   /** The program that may be killed for it. Parents come first: they would go on when their child has died. */
   readonly victims?: readonly number[];
 };
@@ -60,7 +65,7 @@ export class Clients {
     const victims = this.#word === undefined ? undefined : victimsAmong(processes, this.#word);
     const client = {
       letter,
-      ...(owner && { process: owner.words.join(' ') }),
+      ...(owner && describe(owner, processes[processes.indexOf(owner) + 1])),
       ...(victims && { victims }),
     };
     this.#known.set(connection, client);
@@ -79,8 +84,16 @@ export class Clients {
   }
 }
 
+function describe(owner: Process, parent: Process | undefined): Omit<Client, 'letter'> {
+  return {
+    process: owner.words.join(' '),
+    program: basename(programOf(owner.words)),
+    isTest: parent?.pid === process.pid || isTestRunner(owner, parent),
+  };
+}
+
 /** A, B, ..., Z, AA, AB. */
-function letterOf(index: number): string {
+export function letterOf(index: number): string {
   const last = String.fromCharCode(65 + (index % 26));
   return index < 26 ? last : letterOf(Math.floor(index / 26) - 1) + last;
 }

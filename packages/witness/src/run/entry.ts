@@ -19,6 +19,10 @@ export type Request = {
   readonly parts?: Parts;
   /** Noted beside it: what only its protocol has. */
   readonly facts?: object;
+  /** Default: that of its connection. */
+  readonly client?: Client;
+  /** It is the test's own: it never fails, and does not count among those of its name. */
+  readonly isSpared?: boolean;
 };
 
 /** An entry of what was seen; its answer comes later. */
@@ -36,6 +40,7 @@ export class Entry implements Seen {
   declare readonly client?: string;
   declare readonly process?: string;
   declare readonly isKillable?: boolean;
+  declare isSpared?: boolean;
   wrote: readonly KeyRange[] = [];
 
   constructor(seen: Omit<Seen, 'answer' | 'failure' | 'problem' | 'client'>, client?: Client) {

@@ -9,7 +9,7 @@ import type { Failure, FailureKind, Seen } from '../names/seen.js';
 import { AwaitedFailures } from './awaited-failures.js';
 import type { NextFailure } from './awaited-failures.js';
 import { Clients } from './clients.js';
-import type { ClientOptions } from './clients.js';
+import type { Client, ClientOptions, Connection } from './clients.js';
 import { Deaths } from './deaths.js';
 import { Entry } from './entry.js';
 import type { Asker, Request } from './entry.js';
@@ -77,6 +77,7 @@ export abstract class Run {
     const now = this.clock.now();
     if (this.isIdle) return [unnoted(request)];
     const entry = this.#entryOf(request, now);
+    if (entry.isSpared === true) return [entry];
     const awaited = this.#awaited.take(entry);
     const verdict = this.#verdictOn(entry, request.asker, awaited);
     if (awaited !== undefined) this.#tellOf(entry, request.asker, awaited.onEnd, verdict);
@@ -112,16 +113,26 @@ export abstract class Run {
   }
 
   #entryOf(request: Request, now: number): Entry {
-    const { phrase, sort, asker, keys = [], parts = phrase.parts, facts } = request;
+    const {
+      phrase,
+      sort,
+      asker,
+      keys = [],
+      parts = phrase.parts,
+      facts,
+      isSpared = false,
+    } = request;
     const name = this.#names.nameOf(parts);
-    const count = (this.#counts.get(name) ?? 0) + 1;
+    const counted = isSpared ? `\0${name}` : name;
+    const count = (this.#counts.get(counted) ?? 0) + 1;
     const text = phrase.parts.join('');
     const at = now - this.#begun;
-    const client = this.#clients?.of(asker.connection);
+    const client = request.client ?? this.clientOf(asker.connection);
     const entry = new Entry({ at, text, name, count, sort, parts, keys }, client);
     Object.assign(entry, facts);
+    if (isSpared) entry.isSpared = true;
     if (this.#isNoted) {
-      this.#counts.set(name, count);
+      this.#counts.set(counted, count);
       this.seen.push(entry);
     }
     return entry;
@@ -170,6 +181,10 @@ export abstract class Run {
     this.#overtaking.written(keys);
     if (entry === undefined || !this.#deaths.taken(entry)) return undefined;
     return { kind: 'killed-after' };
+  }
+
+  protected clientOf(connection: Connection): Client | undefined {
+    return this.#clients?.of(connection);
   }
 
   /** A failure that began with an earlier request, and hits this one, too. */

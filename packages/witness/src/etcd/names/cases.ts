@@ -5,12 +5,10 @@ import type { Parts } from '../../names/phrase.js';
 import { haveCommonKeys } from '../../names/key-ranges.js';
 import type { KeyRange } from '../../names/key-ranges.js';
 import { keysOf, withKeys } from '../../names/phrase.js';
+import { overtakenWithin } from '../../names/races.js';
 import type { Vocabulary } from '../../names/vocabulary.js';
 import { Names } from '../../names/vocabulary.js';
 
-/** A program has deadlines of its own, which are not to be met. */
-const overtakenMoreMs = 300;
-const overtakenMsMax = 3_000;
 /** A rival comes soon, and a long run has many requests. */
 const lookedAtMost = 1_000;
 
@@ -67,7 +65,7 @@ function racesIn({ requests: named, root }: Named): readonly Class[] {
       .slice(Math.max(0, i - lookedAtMost), i)
       .some(({ seen: one }) => one.sort === 'read' && haveCommonKeys(one.keys ?? [], keys));
     if (!wasRead) continue;
-    const withinMs = Math.min(Math.round(rival.at - seen.at) + overtakenMoreMs, overtakenMsMax);
+    const withinMs = overtakenWithin(rival.at - seen.at);
     const group = groupOf(sort, parts, root);
     races.set(group, [...(races.get(group) ?? []), { name, count, kind: 'overtaken', withinMs }]);
   }

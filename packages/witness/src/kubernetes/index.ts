@@ -1,0 +1,11 @@
+// The witness before an API server of Kubernetes. It has an entry of its own, so that nobody else loads it.
+export { KubernetesWitness } from './witness.js';
+export type { OpenFront } from './witness.js';
+export { trustingFlags } from './links/api-server.js';
+export type { ApiServerAddress } from './links/api-server.js';
+export { unavailable } from './links/statuses.js';
+export { casesOf } from './names/cases.js';
+export { isOfTest, rolesOf } from './names/roles.js';
+export type { Roles } from './names/roles.js';
+export type { KubernetesSeen } from './names/seen.js';
+export { freePort } from '../machine/ports.js';

@@ -1,0 +1,166 @@
+// One request on its way through the witness to an API server, and what a failure does to it and to its answer.
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { buffer } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { drained } from '@corral/kit';
+import type { Entry } from '../../run/entry.js';
+import type { Verdict } from '../../run/run.js';
+import { eventsIn } from '../names/events.js';
+import { readRequest } from '../names/requests.js';
+import type { Asked } from '../names/requests.js';
+import type { KubernetesRun, Question } from '../run/run.js';
+import { hopHeaders } from './api-server.js';
+import type { ApiServer, Sent } from './api-server.js';
+import { answerOf, answerWith, tooMany, unavailable } from './statuses.js';
+
+export type Way = Pick<Question, 'connection' | 'user' | 'isDirect'> & {
+  readonly run: KubernetesRun;
+  readonly server: ApiServer;
+  /** The operator loses the server, for as long as a restart takes. */
+  readonly restart: () => void;
+};
+
+export class Exchange {
+  readonly #sent: Sent;
+  readonly #response: ServerResponse;
+  readonly #way: Way;
+  /** The client waits for nothing more. */
+  readonly #gone = new AbortController();
+  /** Its failure ends with the server that a restart takes away. */
+  mayFail = false;
+
+  constructor(sent: Sent, response: ServerResponse, way: Way) {
+    this.#sent = sent;
+    this.#response = response;
+    this.#way = way;
+    response.once('close', () => this.#gone.abort());
+  }
+
+  /** Never rejects: where the server or the client breaks off, the other one sees the same. */
+  async pass(request: IncomingMessage): Promise<void> {
+    const { method, target } = this.#sent;
+    try {
+      const body = await buffer(request);
+      const asked = readRequest(method, target);
+      if (asked === undefined) await this.#passUnnamed(body);
+      else await this.#passNamed(this.#questionOf(asked, body), body);
+    } catch {
+      this.cut();
+    }
+  }
+
+  /** The stream ends without a proper end; with HTTP/1.1, the connection. */
+  cut(): void {
+    this.#response.destroy(new Error('cut'));
+  }
+
+  #questionOf(asked: Asked, body: Buffer): Question {
+    const { connection, user, isDirect, server } = this.#way;
+    const isConditional =
+      asked.verb === 'update' || (asked.verb === 'patch' && body.includes('resourceVersion'));
+    return {
+      asked,
+      connection,
+      token: undefined,
+      user,
+      agent: this.#sent.headers['user-agent'] ?? '',
+      isDirect,
+      isConditional,
+      changeObject: () => server.changeObject(asked.path),
+    };
+  }
+
+  async #passUnnamed(body: Buffer): Promise<void> {
+    const answer = await this.#way.server.send(this.#sent, body, this.#gone.signal);
+    this.#beginAnswer(answer);
+    await pipeline(answer, this.#response);
+  }
+
+  async #passNamed(question: Question, body: Buffer): Promise<void> {
+    const { run } = this.#way;
+    const [entry, verdict] = run.ask(question);
+    if (entry === undefined) return this.#passUnnamed(body);
+    this.mayFail = entry.isSpared !== true;
+    this.#gone.signal.addEventListener('abort', () => run.givenUp(entry));
+    try {
+      await verdict?.ready;
+      if (this.#failsAtOnce(entry, verdict)) return;
+      if (entry.sort === 'watch') await this.#watch(question, entry, body);
+      else await this.#ask(question, entry, body);
+    } finally {
+      run.settled(entry);
+    }
+  }
+
+  /** True: the server hears nothing of the request. */
+  #failsAtOnce({ failure }: Entry, verdict: Verdict | undefined): boolean {
+    if (verdict === undefined) return false;
+    if (failure === 'refused') answerWith(this.#response, unavailable);
+    else if (failure === 'throttled') answerWith(this.#response, tooMany);
+    else if (failure === 'killed-before') this.cut();
+    else if (failure === 'restarted') this.#way.restart();
+    else return false;
+    return true;
+  }
+
+  async #ask({ asked }: Question, entry: Entry, body: Buffer): Promise<void> {
+    const { run, server } = this.#way;
+    // What the server has begun to write, it writes, whether or not the client waits.
+    const answered = server.send(this.#sent, body);
+    if (entry.failure === 'stale-cache') run.makeStale(asked.resource, answered);
+    const answer = await answered;
+    const code = answer.statusCode ?? 0;
+    entry.answer = answerOf(asked, code);
+    const isWritten = entry.sort === 'write' && code < 300;
+    // The name of what was created is in the answer alone, so it overtakes nobody.
+    const keys = asked.verb === 'create' && asked.name === undefined ? [created] : entry.keys;
+    const death = isWritten ? run.written(entry, keys) : undefined;
+    if (death !== undefined || entry.failure === 'answer-lost') {
+      answer.resume();
+      this.cut();
+      return;
+    }
+    this.#beginAnswer(answer);
+    await pipeline(answer, this.#response);
+  }
+
+  async #watch(question: Question, entry: Entry, body: Buffer): Promise<void> {
+    const { run, server } = this.#way;
+    const { asked } = question;
+    const isExpired = run.isExpired(asked);
+    const sent = isExpired ? fromTheBeginning(this.#sent, asked) : this.#sent;
+    const answer = await server.send(sent, body, this.#gone.signal);
+    entry.answer = isExpired ? '410 Expired' : answerOf(asked, answer.statusCode ?? 0);
+    if (entry.failure === 'answer-lost') throw new Error('its answer is lost');
+    run.settled(entry);
+    this.#beginAnswer(answer);
+    this.#response.flushHeaders();
+    for await (const event of eventsIn(answer, answer.headers['content-type'] ?? '')) {
+      await run.caughtUp(asked.resource);
+      if (this.#gone.signal.aborted) return;
+      const [told, verdict] = run.tell(question, event);
+      await verdict?.ready;
+      if (told?.failure === 'watch-expired') run.expire(asked.resource, event);
+      if (told?.failure === 'restarted') return this.#way.restart();
+      if (told?.failure?.startsWith('watch-') === true) break;
+      if (told !== undefined) told.answer = 'delivered';
+      if (!this.#response.write(event.bytes)) await drained(this.#response);
+    }
+    this.#response.end();
+  }
+
+  #beginAnswer({ statusCode = 0, headers }: IncomingMessage): void {
+    const passed = Object.entries(headers).filter(([name]) => !hopHeaders.test(name));
+    this.#response.writeHead(statusCode, Object.fromEntries(passed));
+  }
+}
+
+/** A key that no object has. */
+const created = { from: '', to: '' };
+
+/** The server has forgotten its first version for sure, and says so as it always does. */
+function fromTheBeginning(sent: Sent, { query }: Asked): Sent {
+  const changed = new URLSearchParams(query);
+  changed.set('resourceVersion', '1');
+  return { ...sent, target: sent.target.replace(/\?.*/s, `?${changed.toString()}`) };
+}

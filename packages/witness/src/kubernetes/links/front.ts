@@ -1,0 +1,201 @@
+// A port at which clients take the witness for an API server: TLS with their certificates, HTTP/1.1 and HTTP/2.
+import { once } from 'node:events';
+import { createServer as createHttp1 } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { createServer as createHttp2 } from 'node:http2';
+import { request as httpsRequest } from 'node:https';
+import type { Duplex } from 'node:stream';
+import { createServer } from 'node:tls';
+import type { Server, TLSSocket } from 'node:tls';
+import type { Certificate, Clock, Timer } from '@corral/kit';
+import { readable } from '../../machine/readable.js';
+import type { Connection } from '../../run/clients.js';
+import { outageMs } from '../../run/run.js';
+import type { KubernetesRun } from '../run/run.js';
+import { ApiServer } from './api-server.js';
+import type { ApiServerAddress, Sent, User } from './api-server.js';
+import { Exchange } from './exchange.js';
+import { answerWith, unauthorized } from './statuses.js';
+
+export type FrontOptions = {
+  readonly server: ApiServerAddress;
+  readonly host: string;
+  readonly port: number;
+  /** As clients expect it of their server. */
+  readonly certificate: Certificate;
+  /** Has signed the certificates of users. PEM. */
+  readonly clientCa?: string | undefined;
+  /** No request fails here. */
+  readonly isDirect?: boolean;
+};
+
+/** As an API server allows them. */
+const streamsMax = 1_000;
+
+export class Front {
+  readonly #options: FrontOptions;
+  readonly #clock: Clock;
+  readonly #runNow: () => KubernetesRun;
+  readonly #server: ApiServer;
+  readonly #listener: Server;
+  readonly #sockets = new Set<Duplex>();
+  readonly #exchanges = new Set<Exchange>();
+  #away: Timer | undefined;
+
+  constructor(options: FrontOptions, clock: Clock, runNow: () => KubernetesRun) {
+    this.#options = options;
+    this.#clock = clock;
+    this.#runNow = runNow;
+    this.#server = new ApiServer(options.server);
+    const { certificate, clientCa: ca = [] } = options;
+    const tls = { ...certificate, ca, requestCert: true, rejectUnauthorized: false };
+    this.#listener = createServer({ ...tls, ALPNProtocols: ['h2', 'http/1.1'], noDelay: true });
+    this.#listener.on('secureConnection', (socket) => this.#take(socket));
+    this.#listener.on('connection', (socket: Duplex) => {
+      this.#sockets.add(socket);
+      socket.once('close', () => this.#sockets.delete(socket));
+    });
+  }
+
+  get url(): string {
+    return `https://${this.#options.host}:${this.#options.port}`;
+  }
+
+  /** Also ends a restart early. */
+  async listen(): Promise<void> {
+    this.#away?.cancel();
+    const { host, port } = this.#options;
+    if (!this.#listener.listening) await once(this.#listener.listen({ host, port }), 'listening');
+  }
+
+  /** Ends all connections. */
+  clear(): void {
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  close(): void {
+    this.#shut();
+    this.#server.close();
+  }
+
+  #shut(): void {
+    this.#away?.cancel();
+    this.#listener.close();
+    this.clear();
+  }
+
+  /** Connections are refused for a while. Where the test needs this port, the operator's requests alone break off. */
+  #restart(run: KubernetesRun): void {
+    if (run.hasTestBeside) {
+      for (const exchange of this.#exchanges) if (exchange.mayFail) exchange.cut();
+      return;
+    }
+    this.#shut();
+    // Where somebody has taken the port meanwhile, the next run says so.
+    this.#away = this.#clock.setTimer(outageMs, () => void this.listen().catch(() => undefined));
+  }
+
+  #take(socket: TLSSocket): void {
+    socket.on('error', () => socket.destroy());
+    const connection: Connection = {
+      url: this.url,
+      ports: { client: socket.remotePort ?? 0, ours: socket.localPort ?? 0 },
+      onGone: (callback) => void socket.once('close', callback),
+    };
+    const user = userOf(socket);
+    const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
+      if (user === 'unknown' && request.headers.authorization === undefined) {
+        answerWith(response, unauthorized);
+      } else this.#serve(sentOf(request, user), request, response, connection);
+    };
+    if (socket.alpnProtocol === 'h2') {
+      // Its requests and responses are made to stand for those of HTTP/1.1.
+      const settings = { maxConcurrentStreams: streamsMax };
+      createHttp2({ settings })
+        .on('request', onRequest as () => void)
+        .emit('connection', socket);
+      return;
+    }
+    const http1 = createHttp1({ keepAliveTimeout: 0, requestTimeout: 0 }, onRequest);
+    http1.on('upgrade', (request: IncomingMessage, _socket, head: Buffer) => {
+      this.#tunnel(sentOf(request, user), socket, head);
+    });
+    http1.emit('connection', socket);
+  }
+
+  #serve(
+    sent: Sent,
+    request: IncomingMessage,
+    response: ServerResponse,
+    connection: Connection,
+  ): void {
+    const run = this.#runNow();
+    const exchange = new Exchange(sent, response, {
+      run,
+      server: this.#server,
+      connection,
+      user: nameOfUser(sent),
+      isDirect: this.#options.isDirect ?? false,
+      restart: () => this.#restart(run),
+    });
+    this.#exchanges.add(exchange);
+    void exchange.pass(request).then(() => this.#exchanges.delete(exchange));
+  }
+
+  /** WebSockets and SPDY pass as they are: nothing in them is named or fails. */
+  #tunnel(sent: Sent, client: Duplex, head: Buffer): void {
+    const upgrade = { connection: 'Upgrade', upgrade: sent.headers.upgrade };
+    const asked = httpsRequest(this.#server.optionsOf(sent, upgrade)).end();
+    const begin = (
+      { statusCode, statusMessage, rawHeaders }: IncomingMessage,
+      kept = /./,
+    ): void => {
+      const lines = rawHeaders.flatMap((name, i) =>
+        i % 2 === 0 && kept.test(name) ? `${name}: ${rawHeaders[i + 1]}\r\n` : [],
+      );
+      client.write(`HTTP/1.1 ${statusCode} ${statusMessage}\r\n${lines.join('')}\r\n`, 'latin1');
+    };
+    asked.on('error', () => client.destroy());
+    asked.on('response', (answer) => {
+      // The end of the connection tells where the refusal ends.
+      begin(answer, /^content-type$/i);
+      answer.on('error', () => client.destroy()).pipe(client);
+    });
+    asked.on('upgrade', (answer, server, first: Buffer) => {
+      begin(answer);
+      client.write(first);
+      server.write(head);
+      server
+        .on('error', () => client.destroy())
+        .pipe(client)
+        .pipe(server);
+      client.once('close', () => server.destroy());
+    });
+  }
+}
+
+/** `unknown`: it has a certificate, which the CA has not signed. */
+function userOf(socket: TLSSocket): User | 'unknown' | undefined {
+  const { subject } = socket.getPeerCertificate() as {
+    subject?: { CN?: string; O?: string | string[] };
+  };
+  if (subject === undefined) return undefined;
+  if (!socket.authorized || subject.CN === undefined) return 'unknown';
+  return { name: subject.CN, groups: [subject.O ?? []].flat() };
+}
+
+function sentOf(
+  { method = '', url = '', headers }: IncomingMessage,
+  user: User | 'unknown' | undefined,
+): Sent {
+  return { method, target: url, headers, user: user === 'unknown' ? undefined : user };
+}
+
+/** Only to tell callers apart: the server checks tokens. */
+function nameOfUser({ user, headers }: Sent): string | undefined {
+  const [, claims = ''] = headers.authorization?.split('.') ?? [];
+  const account = readable(
+    () => (JSON.parse(Buffer.from(claims, 'base64url').toString()) as { sub?: string }).sub,
+  );
+  return headers['impersonate-user']?.toString() ?? user?.name ?? account;
+}

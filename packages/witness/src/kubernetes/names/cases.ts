@@ -1,0 +1,148 @@
+// Which failures of an API server are worth a run, the best first.
+import { haveCommonKeys } from '../../names/key-ranges.js';
+import type { Failure, FailureKind } from '../../names/seen.js';
+import { Names } from '../../names/vocabulary.js';
+import type { Vocabulary } from '../../names/vocabulary.js';
+import { overtakenWithin } from '../../names/races.js';
+import { isOfTest } from './roles.js';
+import type { Roles } from './roles.js';
+import { isAside } from './seen.js';
+import type { KubernetesSeen } from './seen.js';
+
+export type Cases = {
+  readonly cases: readonly Failure[];
+  /** Of other requests of the same classes. */
+  readonly similar: readonly Failure[];
+  readonly races: readonly Failure[];
+  /** Names of requests that come through a client which the test uses, too. */
+  readonly shared: ReadonlySet<string>;
+};
+
+/** With the name and count that it has where the test's requests are spared. */
+type Request = KubernetesSeen;
+
+type Kind = {
+  readonly kind: FailureKind;
+  readonly suits: (request: Request) => boolean;
+  /** One for all reads and one for all writes are enough. */
+  readonly ofSorts?: boolean;
+};
+
+/** From runs without a failure. */
+export function casesOf(
+  runs: readonly (readonly KubernetesSeen[])[],
+  vocabulary: Vocabulary,
+  roles: Roles,
+): Cases {
+  const names = new Names(vocabulary);
+  const numbered = runs.map((run) => ofOperator(run, names, roles));
+  const idOf = ({ name, count }: Request): string => `${name}#${count}`;
+  const ids = numbered.map((run) => new Set(run.map(idOf)));
+  // An operator reconciles as often as it finds time: only what came in each run comes again.
+  const sure = (numbered.at(-1) ?? []).filter((one) => ids.every((run) => run.has(idOf(one))));
+  const requests = sure.filter((one) => !isAside(one) && !isSetUp(one, sure, roles));
+  const classes = kindsFor(requests, roles).flatMap((kind) => classesOf(kind, requests));
+  const races = racesIn(requests, runs.at(-1) ?? [], roles);
+  const shared = requests.filter(
+    (one) => roles.shared.includes(one.caller.name) && one.sort !== 'event',
+  );
+  return {
+    cases: [...classes.flatMap(({ ends }) => ends), ...races.flatMap((some) => some.slice(0, 1))],
+    similar: [
+      ...classes.flatMap(({ others }) => others),
+      ...races.flatMap((some) => some.slice(1)),
+    ],
+    races: races.flat(),
+    shared: new Set(shared.map(({ name }) => name)),
+  };
+}
+
+function ofOperator(
+  run: readonly KubernetesSeen[],
+  names: Names,
+  roles: Roles,
+): readonly Request[] {
+  const counts = new Map<string, number>();
+  return run
+    .filter((one) => one.isSpared !== true && !isOfTest(roles, one))
+    .map((one) => {
+      const name = names.nameOf(one.parts);
+      const count = (counts.get(name) ?? 0) + 1;
+      counts.set(name, count);
+      return { ...one, name, count };
+    });
+}
+
+/** An operator writes nothing before it has filled its cache: through a shared client, that is the test. */
+function isSetUp(request: Request, all: readonly Request[], { shared }: Roles): boolean {
+  if (request.sort !== 'write' || !shared.includes(request.caller.name)) return false;
+  return !all.some(({ sort, at }) => sort !== 'write' && at < request.at);
+}
+
+function kindsFor(requests: readonly Request[], { shared }: Roles): readonly Kind[] {
+  const watched = new Set(requests.flatMap((one) => (one.sort === 'watch' ? one.resource : [])));
+  const isWrite = ({ sort }: Request): boolean => sort === 'write';
+  const isTaken = (one: Request): boolean => isWrite(one) && (one.wrote ?? []).length > 0;
+  const isEvent = ({ sort }: Request): boolean => sort === 'event';
+  const isAnswered = ({ sort }: Request): boolean => sort === 'write' || sort === 'read';
+  return [
+    { kind: 'killed-before', suits: (one) => isWrite(one) && one.isKillable === true },
+    { kind: 'killed-after', suits: (one) => isTaken(one) && one.isKillable === true },
+    { kind: 'answer-lost', suits: isWrite },
+    { kind: 'conflict', suits: (one) => isWrite(one) && one.isConditional },
+    { kind: 'stale-cache', suits: (one) => isWrite(one) && watched.has(one.resource) },
+    { kind: 'refused', suits: isAnswered },
+    { kind: 'watch-expired', suits: isEvent },
+    { kind: 'watch-ended', suits: isEvent, ofSorts: true },
+    { kind: 'throttled', suits: isAnswered, ofSorts: true },
+    // The test would lose its server, too.
+    { kind: 'restarted', suits: (one) => isWrite(one) && shared.length === 0, ofSorts: true },
+  ];
+}
+
+/** Of each class the first request, and the last one: after that, no other reconciliation repairs what went wrong. */
+function classesOf(
+  { kind, suits, ofSorts = false }: Kind,
+  requests: readonly Request[],
+): readonly { readonly ends: readonly Failure[]; readonly others: readonly Failure[] }[] {
+  const classes = grouped(requests.filter(suits), (one) => (ofSorts ? one.sort : one.class));
+  return classes.map((members) => {
+    const all = members.map(({ name, count }): Failure => ({ name, count, kind }));
+    if (ofSorts) return { ends: all.slice(-1), others: [] };
+    return { ends: [...all.slice(0, 1), ...all.slice(1).slice(-1)], others: all.slice(1, -1) };
+  });
+}
+
+/** By classes: writes of an object that somebody else writes later. Those whose rival was nearest come first. */
+function racesIn(
+  requests: readonly Request[],
+  run: readonly KubernetesSeen[],
+  { shared }: Roles,
+): readonly (readonly Failure[])[] {
+  const races = requests.flatMap((request) => {
+    const { name, count, at, caller, keys = [] } = request;
+    const isOther = (one: KubernetesSeen): boolean =>
+      one.client !== request.client ||
+      (shared.includes(caller.name) && one.class !== request.class);
+    if (request.sort !== 'write' || !request.isOfOne) return [];
+    const rival = run.find(
+      (one) => one.at > at && isOther(one) && haveCommonKeys(one.wrote ?? [], keys),
+    );
+    if (rival === undefined) return [];
+    const withinMs = overtakenWithin(rival.at - at);
+    return [{ request, failure: { name, count, kind: 'overtaken', withinMs } as const }];
+  });
+  return grouped(races, ({ request }) => request.class).map((some) =>
+    some.map(({ failure }) => failure).toSorted((a, b) => a.withinMs - b.withinMs),
+  );
+}
+
+function grouped<T>(all: readonly T[], groupOf: (one: T) => string): readonly (readonly T[])[] {
+  const groups = new Map<string, T[]>();
+  for (const one of all) {
+    const group = groups.get(groupOf(one)) ?? [];
+    groups.set(groupOf(one), group);
+    group.push(one);
+  }
+  return [...groups.values()];
+}

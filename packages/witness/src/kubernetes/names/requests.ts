@@ -1,0 +1,103 @@
+// What a request to an API server asks for, and its name. Method and path tell it all, so no body is decoded.
+import { oneKey } from '../../names/key-ranges.js';
+import type { KeyRange } from '../../names/key-ranges.js';
+import { Phrase } from '../../names/phrase.js';
+import type { Sort } from '../../names/seen.js';
+
+export type Verb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'patch' | 'delete';
+
+export type Asked = {
+  readonly verb: Verb;
+  /** With its group, whatever the version: `deployments.apps`. */
+  readonly resource: string;
+  readonly namespace: string | undefined;
+  readonly name: string | undefined;
+  readonly subresource: string | undefined;
+  /** Of the object, without a subresource. */
+  readonly path: string;
+  readonly query: URLSearchParams;
+};
+
+const writes: Readonly<Record<string, Verb>> = {
+  POST: 'create',
+  PUT: 'update',
+  PATCH: 'patch',
+  DELETE: 'delete',
+};
+const resourcePath =
+  /^(?<api>\/api\/[^/]+|\/apis\/(?<group>[^/]+)\/[^/]+)(?<watch>\/watch)?\/(?<rest>.+?)\/?$/;
+/** Those of a namespace itself, which stand where resources within it do. */
+const ofNamespace = ['status', 'finalize'];
+
+/** Undefined for what is about no objects: discovery, health, schemas. */
+export function readRequest(method: string, target: string): Asked | undefined {
+  const at = target.includes('?') ? target.indexOf('?') : target.length;
+  const { api, group, watch, rest } = resourcePath.exec(target.slice(0, at))?.groups ?? {};
+  if (rest === undefined) return undefined;
+  const query = new URLSearchParams(target.slice(at + 1));
+  const parts = rest.split('/');
+  const isWithin =
+    parts[0] === 'namespaces' && parts.length > 2 && !ofNamespace.includes(parts[2] ?? '');
+  const [plural = '', named, subresource] = parts.slice(isWithin ? 2 : 0);
+  const isWatch = watch !== undefined || /^(true|1)$/i.test(query.get('watch') ?? '');
+  const reading = isWatch ? 'watch' : named === undefined ? 'list' : 'get';
+  const verb = method === 'GET' ? reading : writes[method];
+  if (verb === undefined) return undefined;
+  const selected = /^metadata\.name==?([^,]+)$/.exec(query.get('fieldSelector') ?? '')?.[1];
+  return {
+    verb,
+    resource: group === undefined ? plural : `${plural}.${group}`,
+    namespace: isWithin ? parts[1] : undefined,
+    name: named ?? selected,
+    subresource,
+    path: [api, ...parts.slice(0, isWithin ? 4 : 2)].join('/'),
+    query,
+  };
+}
+
+export function sortOf({ verb, query }: Asked): Sort {
+  if (verb === 'watch') return 'watch';
+  return verb === 'get' || verb === 'list' || query.has('dryRun') ? 'read' : 'write';
+}
+
+/** `create configmap in default`, `update status of deployment web`, `list pods`. */
+export function phraseOf({ verb, resource, namespace, name, subresource }: Asked): Phrase {
+  const [plural = ''] = resource.split('.');
+  const phrase = new Phrase().say(
+    `${verb} ${subresource === undefined ? '' : `${subresource} of `}`,
+  );
+  if (name !== undefined) return sayObject(phrase.say(`${singularOf(plural)} `), name, namespace);
+  phrase.say(
+    verb === 'create' ? singularOf(plural) : `${verb === 'delete' ? 'all ' : ''}${plural}`,
+  );
+  return namespace === undefined ? phrase : phrase.say(' in ').key(namespace);
+}
+
+/** As people do, it leaves out the namespace `default`. */
+export function sayObject(phrase: Phrase, name: string, namespace: string | undefined): Phrase {
+  phrase.key(name);
+  return namespace === undefined || namespace === 'default'
+    ? phrase
+    : phrase.say(' in ').key(namespace);
+}
+
+/** The objects that it is about, as keys. */
+export function keysOf({
+  resource,
+  namespace,
+  name,
+}: Pick<Asked, 'resource' | 'namespace' | 'name'>): readonly KeyRange[] {
+  if (name !== undefined) return [oneKey(`${resource}/${namespace ?? ''}/${name}`)];
+  const folder = namespace === undefined ? resource : `${resource}/${namespace}`;
+  // The character behind the slash.
+  return [{ from: `${folder}/`, to: `${folder}0` }];
+}
+
+/** By the rules of English: discovery would tell it, but late for a new kind, and names have to be alike in each run. */
+function singularOf(plural: string): string {
+  if (plural === 'endpoints') return plural;
+  if (plural.endsWith('ies')) return `${plural.slice(0, -3)}y`;
+  return /(ss|sh|x|(?<!ca)ch|(?<![ao])us|redis)es$/.test(plural)
+    ? plural.slice(0, -2)
+    : plural.replace(/s$/, '');
+}

@@ -1,0 +1,31 @@
+// What the witness notes of a request to an API server alone.
+import type { Seen } from '../../names/seen.js';
+import type { Verb } from './requests.js';
+
+export type Caller = {
+  /** The same in each run: program, user and user agent, as `manager as admin (manager/v0.0.0)`. */
+  readonly name: string;
+  readonly program: string;
+  readonly agent: string;
+  /** Its process is a test runner, or the command itself. */
+  readonly isTest: boolean;
+};
+
+export type Facts = {
+  readonly caller: Caller;
+  readonly verb: Verb;
+  readonly resource: string;
+  /** Alike for requests that differ only in the object: `update deployments.apps/status`, `ADDED pods`. */
+  readonly class: string;
+  /** It names one object. */
+  readonly isOfOne: boolean;
+  /** A write that the server refuses when the object has changed since it was read. */
+  readonly isConditional: boolean;
+};
+
+export type KubernetesSeen = Seen & Facts;
+
+/** Events and leases are written beside the work, by clients of their own. */
+export function isAside({ resource }: Pick<Facts, 'resource'>): boolean {
+  return ['events', 'events.events.k8s.io', 'leases.coordination.k8s.io'].includes(resource);
+}

@@ -1,0 +1,160 @@
+// A run of an operator: who calls, and the failures that last longer than their request.
+import type { Clock } from '@corral/kit';
+import type { FailureKind } from '../../names/seen.js';
+import { letterOf } from '../../run/clients.js';
+import type { Client, Connection } from '../../run/clients.js';
+import type { Asker, Entry } from '../../run/entry.js';
+import { Run, outageMs } from '../../run/run.js';
+import type { RunOptions, Verdict } from '../../run/run.js';
+import type { WatchEvent } from '../names/events.js';
+import { keysOf, phraseOf, sayObject, sortOf } from '../names/requests.js';
+import type { Asked } from '../names/requests.js';
+import type { Caller, Facts } from '../names/seen.js';
+
+/** So long the events of a kind stay behind the answer to a write. */
+export const staleMs = 500;
+const kubectl = /(^|\/)(kubectl|curl)$/;
+
+export type KubernetesRunOptions = RunOptions & {
+  /** Requests of the test, which never fail. */
+  readonly spares?: ((request: Facts) => boolean) | undefined;
+};
+
+/** One request, with all that its failure may need. */
+export type Question = Asker & {
+  readonly asked: Asked;
+  readonly user: string | undefined;
+  readonly agent: string;
+  /** It came to the address where nothing fails. */
+  readonly isDirect: boolean;
+  readonly isConditional: boolean;
+  /** Changes its object as somebody else. */
+  readonly changeObject: () => Promise<unknown>;
+};
+
+export class KubernetesRun extends Run {
+  /** The test has asked where nothing fails. */
+  usesDirect = false;
+  /** The test has asked where the operator does. */
+  hasTestBeside = false;
+  readonly #spares: (request: Facts) => boolean;
+  readonly #letters = new Map<string, string>();
+  /** By resource: resolves when its events flow again. */
+  readonly #stale = new Map<string, Promise<unknown>>();
+  /** By resource: watches from before that version are too old. */
+  readonly #expired = new Map<string, bigint>();
+  #awayUntil = -Infinity;
+
+  constructor(clock: Clock, run: KubernetesRunOptions = {}) {
+    super(clock, kubectl, run);
+    this.#spares = run.spares ?? (() => false);
+  }
+
+  override get isIdle(): boolean {
+    return super.isIdle && this.clock.now() >= this.#awayUntil;
+  }
+
+  /** Without an entry for what the test reads: it polls, and that explains nothing. */
+  ask(question: Question): [entry?: Entry, verdict?: Verdict] {
+    const { asked, isDirect } = question;
+    const { verb, resource, subresource = '' } = asked;
+    const facts = this.#factsOf(question, `${verb} ${resource}/${subresource}`);
+    const isSpared = isDirect || this.#spares(facts);
+    this.usesDirect ||= isDirect;
+    this.hasTestBeside ||= isSpared && !isDirect;
+    const sort = sortOf(asked);
+    if (isSpared && sort !== 'write') return [];
+    const client = this.#clientOf(question, facts.caller);
+    const request = { phrase: phraseOf(asked), keys: keysOf(asked), sort, isSpared };
+    return this.pass({ ...request, asker: question, client, facts });
+  }
+
+  /** An event of the watch that `question` began is about to reach the operator. */
+  tell(
+    question: Question,
+    { type, name, namespace }: WatchEvent,
+  ): [entry?: Entry, verdict?: Verdict] {
+    const { asked } = question;
+    if (name === undefined || !['ADDED', 'MODIFIED', 'DELETED'].includes(type)) return [];
+    const phrase = phraseOf(asked).say(`: ${type.toLowerCase()} `);
+    sayObject(phrase, name, asked.namespace === undefined ? namespace : undefined);
+    const facts = this.#factsOf(question, `${type} ${asked.resource}`);
+    const client = this.#clientOf(question, facts.caller);
+    const keys = keysOf({ resource: asked.resource, namespace, name });
+    return this.pass({ phrase, keys, sort: 'event', asker: question, client, facts });
+  }
+
+  /** Events of that resource wait from now on, until `staleMs` after `answered` has settled. */
+  makeStale(resource: string, answered: Promise<unknown>): void {
+    const late = (): Promise<void> => this.clock.sleep(staleMs);
+    this.#stale.set(resource, answered.then(late, late));
+  }
+
+  /** Resolves when events of that resource may pass. */
+  async caughtUp(resource: string): Promise<void> {
+    await this.#stale.get(resource);
+  }
+
+  /** The server has forgotten what came before that event. */
+  expire(resource: string, { resourceVersion = '' }: WatchEvent): void {
+    if (/^\d+$/.test(resourceVersion)) this.#expired.set(resource, BigInt(resourceVersion));
+  }
+
+  /** A watch that wants to go on from a version which the server has forgotten. */
+  isExpired({ resource, query }: Asked): boolean {
+    const from = query.get('resourceVersion') ?? '';
+    if (!/^[1-9]\d*$/.test(from) || query.get('sendInitialEvents') === 'true') return false;
+    return BigInt(from) < (this.#expired.get(resource) ?? 0n);
+  }
+
+  protected lasting(): FailureKind | undefined {
+    return this.clock.now() < this.#awayUntil ? 'restarted' : undefined;
+  }
+
+  protected prepare(kind: FailureKind, entry: Entry, asker: Asker): Promise<unknown> | undefined {
+    const { asked, changeObject } = asker as Question;
+    if (kind === 'restarted' && this.lasting() === undefined) {
+      this.#awayUntil = this.clock.now() + outageMs;
+    }
+    const isWrite = entry.sort === 'write';
+    if (kind === 'conflict' && isWrite && asked.name !== undefined) return changeObject();
+    const needed = unfit(kind, entry);
+    return needed === undefined ? undefined : Promise.reject(new Error(`${kind} needs ${needed}`));
+  }
+
+  protected isSettledLater(): boolean {
+    return false;
+  }
+
+  #factsOf(question: Question, kind: string): Facts {
+    const { asked, connection, isConditional } = question;
+    const { verb, resource, name } = asked;
+    const caller = this.#callerOf(question, connection);
+    return { caller, verb, resource, class: kind, isOfOne: name !== undefined, isConditional };
+  }
+
+  #callerOf({ user, agent, isDirect }: Question, connection: Connection): Caller {
+    // Its process is of no interest, and takes milliseconds to find.
+    if (isDirect) return { name: 'the test', program: '', agent, isTest: true };
+    const { program = 'a program', isTest = false } = this.clientOf(connection) ?? {};
+    const words = [program, user && `as ${user}`, agent && `(${agent})`, isTest && 'in the test'];
+    return { name: words.filter(Boolean).join(' '), program, agent, isTest };
+  }
+
+  /** A client of HTTP/1.1 has many connections, and one letter. */
+  #clientOf({ connection, isDirect }: Question, { name }: Caller): Client {
+    const letter = this.#letters.get(name) ?? letterOf(this.#letters.size);
+    this.#letters.set(name, letter);
+    return { ...(isDirect ? undefined : this.clientOf(connection)), letter };
+  }
+}
+
+/** The request that a failure needs, where this one is none: people name both by hand. */
+function unfit(kind: FailureKind, { sort }: Entry): string | undefined {
+  if (kind === 'conflict') return 'a write of an object with a name';
+  if (kind === 'stale-cache') return sort === 'write' ? undefined : 'a write';
+  if (kind === 'restarted') return undefined;
+  const isOfEvent = kind === 'watch-ended' || kind === 'watch-expired';
+  if (isOfEvent === (sort === 'event')) return undefined;
+  return isOfEvent ? 'an event of a watch' : 'a request, and no event';
+}
