@@ -1,10 +1,10 @@
 // The command behind `npm run trial:kubernetes`.
 import { parseArgs } from 'node:util';
-import { argumentsMessage, errorMessage } from '@corral/kit';
+import { ClusterError, argumentsMessage, errorMessage } from '@corral/kit';
 import { newestEtcd } from '@corral/kit/testing';
 import { oneOf, positive } from '../support/options.js';
 import { outageKinds } from './outage.js';
-import { findPrograms } from './programs.js';
+import { findPrograms } from '@corral/kubernetes';
 import { runTrial } from './trial.js';
 
 const usage = `npm run trial:kubernetes -- [options]
@@ -29,7 +29,7 @@ async function main(): Promise<void> {
   }
   const store = oneOf('--store', values.store, ['corral', 'etcd'] as const);
   const objects = positive('--objects', values.objects);
-  const programs = findPrograms(process.env);
+  const programs = findPrograms(process.env, { hasControllers: true });
   if (store === 'etcd') process.env['PATH'] = newestEtcd(process.env['PATH']).path;
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
@@ -59,8 +59,8 @@ async function main(): Promise<void> {
 try {
   await main();
 } catch (error) {
-  process.stderr.write(
-    `${argumentsMessage(error)}\nnpm run trial:kubernetes -- --help tells more\n`,
-  );
+  const [remedy = 'npm run trial:kubernetes -- --help tells more'] =
+    error instanceof ClusterError ? error.remedies : [];
+  process.stderr.write(`${argumentsMessage(error)}\n${remedy}\n`);
   process.exitCode = 2;
 }

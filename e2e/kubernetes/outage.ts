@@ -1,8 +1,8 @@
 // Objects that many writers create while the leader of the store is broken, and what the writers saw.
 import type { Cluster } from '@corral/cluster';
 import { errorMessage, systemClock } from '@corral/kit';
-import { Refusal } from './api.js';
-import type { ControlPlane } from './control-plane.js';
+import { Refusal } from '@corral/kubernetes';
+import type { ControlPlane } from '@corral/kubernetes';
 
 export type OutageKind = 'kill' | 'pause' | 'cut';
 export const outageKinds: readonly OutageKind[] = ['kill', 'pause', 'cut'];

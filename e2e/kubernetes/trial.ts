@@ -7,12 +7,11 @@ import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
 import { World } from '../support/world.js';
-import type { KubernetesApi, KubernetesObject } from './api.js';
-import { ControlPlane } from './control-plane.js';
-import { runNodes } from './nodes.js';
+import type { KubernetesApi, KubernetesObject } from '@corral/kubernetes';
+import { ControlPlane } from '@corral/kubernetes';
 import { configMaps, writeInOutage } from './outage.js';
 import type { OutageKind, Sighting } from './outage.js';
-import type { Programs } from './programs.js';
+import type { Programs } from '@corral/kubernetes';
 
 export type TrialOptions = {
   readonly programs: Programs;
@@ -98,7 +97,6 @@ async function breakLeaders(
   snapshot: string,
 ): Promise<readonly string[]> {
   const { api } = plane;
-  void runNodes(api, ['node-1', 'node-2', 'node-3'], { signal });
   await api.ask('POST', deployments, deployment(replicasEach));
   await untilRunning(api, replicasEach);
   const watched: string[] = [];

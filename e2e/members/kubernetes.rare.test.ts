@@ -2,8 +2,8 @@
 import { errorMessage } from '@corral/kit';
 import { tellNotTested } from '@corral/kit/testing';
 import { it } from 'vitest';
-import { findPrograms } from '../kubernetes/programs.js';
-import type { Programs } from '../kubernetes/programs.js';
+import { findPrograms } from '@corral/kubernetes';
+import type { Programs } from '@corral/kubernetes';
 import { runTrial } from '../kubernetes/trial.js';
 
 const programs = programsHere();
@@ -19,7 +19,7 @@ it.runIf(programs !== undefined)('Kubernetes outlives the leader of its store', 
 
 function programsHere(): Programs | undefined {
   try {
-    return findPrograms(process.env);
+    return findPrograms(process.env, { hasControllers: true });
   } catch (error) {
     tellNotTested(`Kubernetes is not tested on a cluster here: ${errorMessage(error)}`);
     return undefined;

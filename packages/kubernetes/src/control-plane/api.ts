@@ -47,12 +47,16 @@ export class KubernetesApi {
   }
 
   async ask<T = KubernetesObject>(method: Method, path: string, body?: unknown): Promise<T> {
+    return JSON.parse(await this.askForText(method, path, body)) as T;
+  }
+
+  async askForText(method: Method, path: string, body?: unknown): Promise<string> {
     const answer = await this.#send(method, path, { body });
     let text = '';
     for await (const part of answer.setEncoding('utf8')) text += String(part);
     const status = answer.statusCode ?? 0;
     if (status >= 400) throw new Refusal(status, `${method} ${path}: ${status} ${messageOf(text)}`);
-    return JSON.parse(text) as T;
+    return text;
   }
 
   /**

@@ -1,85 +1,79 @@
-// An API server of Kubernetes on a store, with the controllers and the scheduler, as processes of this machine.
-import { spawn } from 'node:child_process';
+// An API server of Kubernetes on a store, also with the controllers, the scheduler and nodes, as processes of this
+// machine.
 import type { ChildProcess } from 'node:child_process';
-import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, openSync, closeSync, readFileSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { issueCertificates, poll, systemClock } from '@corral/kit';
-import { freePort } from '@corral/kit/testing';
+import { ClusterError, PollTimeoutError, errorMessage, poll, systemClock } from '@corral/kit';
+import { freePort } from '@corral/witness/kubernetes';
 import { KubernetesApi } from './api.js';
+import type { KubernetesObject } from './api.js';
+import { startGuarded } from './guarded.js';
+import { runNodes } from './nodes.js';
 import type { Programs } from './programs.js';
+import { Secrets } from './secrets.js';
 
 /** Its first start makes the objects that each cluster has. */
 const readyMs = 90_000;
+const nodes = ['node-1', 'node-2', 'node-3'];
+const logLinesMax = 8;
 
-type Server = { readonly process: ChildProcess; readonly log: string };
+export type ControlPlaneOptions = {
+  readonly programs: Programs;
+  readonly etcdServers: readonly string[];
+  /** It is made, and takes certificates and logs. */
+  readonly folder: string;
+  /** Calls the start off. */
+  readonly signal?: AbortSignal;
+};
+
+type Flags = Readonly<Record<string, string>>;
 
 export class ControlPlane implements AsyncDisposable {
   readonly api: KubernetesApi;
-  readonly #servers: readonly Server[];
+  readonly secrets: Secrets;
+  /** Of the API server, on 127.0.0.1. */
+  readonly port: number;
+  readonly #options: ControlPlaneOptions;
+  readonly #servers: { readonly process: ChildProcess; readonly log: string }[] = [];
+  readonly #ended = new AbortController();
+  #problemOfNodes: string | undefined;
 
-  private constructor(api: KubernetesApi, servers: readonly Server[]) {
-    this.api = api;
-    this.#servers = servers;
+  private constructor(options: ControlPlaneOptions, port: number) {
+    this.#options = options;
+    this.port = port;
+    this.secrets = new Secrets(options.folder);
+    const [token, ca] = [this.secrets.tokenOf('admin'), this.secrets.ca];
+    this.api = new KubernetesApi({ url: `https://127.0.0.1:${port}`, token, ca });
   }
 
-  /** `folder` is made, and takes certificates and logs. Resolves when the API server is ready. */
-  static async start(options: {
-    readonly programs: Programs;
-    readonly etcdServers: readonly string[];
-    readonly folder: string;
-  }): Promise<ControlPlane> {
-    const { programs, etcdServers, folder } = options;
-    const port = await freePort();
-    const url = `https://127.0.0.1:${port}`;
-    const files = writeSecrets(folder, url);
-    const { accountsKey, accountsPublicKey, kubeconfig } = files;
-    const apiServer = run(folder, programs.apiServer, {
-      'etcd-servers': etcdServers.join(),
-      'bind-address': '127.0.0.1',
-      'secure-port': String(port),
-      'tls-cert-file': files.certificate,
-      'tls-private-key-file': files.key,
-      'token-auth-file': files.tokens,
-      'authorization-mode': 'RBAC',
-      'service-account-issuer': 'https://kubernetes.default.svc',
-      'service-account-signing-key-file': accountsKey,
-      'service-account-key-file': accountsPublicKey,
-      'service-cluster-ip-range': '10.96.0.0/16',
-    });
-    const api = new KubernetesApi({ url, token: files.token, ca: files.ca });
-    const servers = [apiServer];
-    const plane = new ControlPlane(api, servers);
+  /** Resolves when the API server is ready, and with controllers when pods can run. Throws ClusterError. */
+  static async start(options: ControlPlaneOptions): Promise<ControlPlane> {
+    const plane = new ControlPlane(options, await freePort());
     try {
-      await plane.#ready();
+      const accountsKey = plane.secrets.writeAccountsKey();
+      await plane.#startApiServer(accountsKey);
+      await plane.#startControllers(accountsKey);
     } catch (error) {
       await plane[Symbol.asyncDispose]();
       throw error;
     }
-    // There is one of each, so none needs a lease to lead.
-    const usual = { kubeconfig, 'leader-elect': 'false', 'secure-port': '0' };
-    servers.push(
-      run(folder, programs.controllerManager, {
-        ...usual,
-        'service-account-private-key-file': accountsKey,
-        'root-ca-file': files.authority,
-      }),
-      run(folder, programs.scheduler, usual),
-    );
     return plane;
   }
 
-  /** Throws an error with the end of its log when one of the programs has ended. */
+  /** Throws ClusterError E_FAILED, with the end of its log, when one of the programs has ended. */
   check(): void {
     for (const { process, log } of this.#servers) {
       if (process.exitCode === null && process.signalCode === null) continue;
-      const end = readFileSync(log, 'utf8').trimEnd().split('\n').slice(-8).join('\n');
-      throw new Error(`${basename(log, '.log')} has ended:\n${end}`);
+      const end = readFileSync(log, 'utf8').trimEnd().split('\n').slice(-logLinesMax).join('\n');
+      throw new ClusterError('E_FAILED', `${basename(log, '.log')} has ended:\n${end}`);
     }
+    if (this.#problemOfNodes === undefined) return;
+    throw new ClusterError('E_FAILED', `the nodes have failed: ${this.#problemOfNodes}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#ended.abort();
     this.api.close();
     for (const { process } of this.#servers) {
       if (process.exitCode !== null || process.signalCode !== null) continue;
@@ -90,70 +84,88 @@ export class ControlPlane implements AsyncDisposable {
     }
   }
 
-  async #ready(): Promise<void> {
-    await poll(
-      async () => {
-        this.check();
-        return this.api.ask('GET', '/api/v1/namespaces/default').catch(() => undefined);
-      },
-      { clock: systemClock, what: 'the API server', timeoutMs: readyMs },
-    );
+  /** Resolves when `isSo` does with true. Throws ClusterError, also when a program ends meanwhile. */
+  async until(what: string, isSo: () => Promise<boolean>): Promise<void> {
+    const { signal } = this.#options;
+    const attempt = async (): Promise<true | undefined> => {
+      this.check();
+      return (await isSo().catch(() => false)) || undefined;
+    };
+    const waiting = { clock: systemClock, what, timeoutMs: readyMs, ...(signal && { signal }) };
+    await poll(attempt, waiting).catch((error: unknown) => {
+      throw error instanceof PollTimeoutError
+        ? new ClusterError('E_TIMEOUT', error.message)
+        : error;
+    });
+  }
+
+  async #startApiServer(accountsKey: string): Promise<void> {
+    const { programs, etcdServers } = this.#options;
+    this.#run(programs.apiServer, {
+      ...this.secrets.servingFlags,
+      'etcd-servers': etcdServers.join(),
+      'secure-port': String(this.port),
+      // Otherwise it needs an address in a network, which a machine may lack.
+      'advertise-address': '127.0.0.1',
+      'endpoint-reconciler-type': 'none',
+      'token-auth-file': this.secrets.writeTokens(),
+      'authorization-mode': 'RBAC',
+      'allow-privileged': 'true',
+      'service-account-issuer': 'https://kubernetes.default.svc',
+      'service-account-signing-key-file': accountsKey,
+      'service-account-key-file': accountsKey,
+      'service-cluster-ip-range': '10.96.0.0/16',
+      // As in envtest: nobody makes the accounts that pods would need.
+      ...(programs.controllers === undefined && { 'disable-admission-plugins': 'ServiceAccount' }),
+    });
+    await this.until('a ready API server', async () => {
+      await this.api.askForText('GET', '/readyz');
+      return this.#has('/api/v1/namespaces/default/services/kubernetes');
+    });
+  }
+
+  async #startControllers(accountsKey: string): Promise<void> {
+    const { controllers } = this.#options.programs;
+    if (controllers === undefined) return;
+    const kubeconfig = this.secrets.writeKubeconfig('admin', this.api.url);
+    // There is one of each, so none needs a lease to lead.
+    const usual = { kubeconfig, 'leader-elect': 'false', 'secure-port': '0' };
+    this.#run(controllers.manager, {
+      ...usual,
+      'service-account-private-key-file': accountsKey,
+      'root-ca-file': this.secrets.caFile,
+      // It makes this folder, which by default is one of the machine.
+      'flex-volume-plugin-dir': join(this.#options.folder, 'volume-plugins'),
+    });
+    this.#run(controllers.scheduler, usual);
+    runNodes(this.api, nodes, {
+      signal: this.#ended.signal,
+      onProblem: (error) => (this.#problemOfNodes ??= errorMessage(error)),
+    });
+    await this.until('nodes that take pods', async () => {
+      const { items } = await this.api.ask<{ items: KubernetesObject[] }>('GET', '/api/v1/nodes');
+      const open = items.filter(({ spec }) => spec?.['taints'] === undefined);
+      return (
+        open.length >= nodes.length &&
+        this.#has('/api/v1/namespaces/default/serviceaccounts/default')
+      );
+    });
+  }
+
+  /** Rejects where the object is not there. */
+  async #has(path: string): Promise<true> {
+    await this.api.ask('GET', path);
+    return true;
+  }
+
+  #run(program: string, flags: Flags): void {
+    const log = join(this.#options.folder, `${basename(program)}.log`);
+    const output = openSync(log, 'a');
+    this.#servers.push({ process: startGuarded([program, ...wordsOf(flags)], output), log });
+    closeSync(output);
   }
 }
 
-function run(folder: string, program: string, flags: Readonly<Record<string, string>>): Server {
-  const log = join(folder, `${basename(program)}.log`);
-  const words = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-  const output = openSync(log, 'a');
-  const process = spawn(program, words, { stdio: ['ignore', output, output] });
-  closeSync(output);
-  return { process, log };
-}
-
-/** Certificates, the token of an administrator, and the keys that service accounts are signed with. */
-function writeSecrets(folder: string, url: string) {
-  mkdirSync(folder, { recursive: true });
-  const write = (name: string, text: string): string => {
-    const file = join(folder, name);
-    writeFileSync(file, text, { mode: 0o600 });
-    return file;
-  };
-  const { authority, server } = issueCertificates({
-    authorityName: 'trial',
-    hosts: ['127.0.0.1'],
-    now: systemClock.wallTime(),
-  });
-  const accounts = generateKeyPairSync('rsa', {
-    modulusLength: 2048,
-    publicKeyEncoding: { type: 'spki', format: 'pem' },
-    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
-  });
-  const token = randomUUID();
-  const access = {
-    apiVersion: 'v1',
-    kind: 'Config',
-    clusters: [
-      {
-        name: 'trial',
-        cluster: {
-          server: url,
-          'certificate-authority-data': Buffer.from(authority).toString('base64'),
-        },
-      },
-    ],
-    users: [{ name: 'admin', user: { token } }],
-    contexts: [{ name: 'trial', context: { cluster: 'trial', user: 'admin' } }],
-    'current-context': 'trial',
-  };
-  return {
-    token,
-    ca: authority,
-    authority: write('ca.crt', authority),
-    certificate: write('server.crt', server.cert),
-    key: write('server.key', server.key),
-    tokens: write('tokens.csv', `${token},admin,admin,system:masters\n`),
-    accountsKey: write('accounts.key', accounts.privateKey),
-    accountsPublicKey: write('accounts.pub', accounts.publicKey),
-    kubeconfig: write('kubeconfig', JSON.stringify(access)),
-  };
+export function wordsOf(flags: Flags): readonly string[] {
+  return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
 }

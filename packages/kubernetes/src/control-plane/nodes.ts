@@ -6,12 +6,15 @@ import type { Change, KubernetesApi, KubernetesObject } from './api.js';
 const renewMs = 10_000;
 const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
-/** They work until `signal` aborts. */
-export async function runNodes(
+/** They work until `signal` aborts. `onProblem` hears of what no repetition mends. */
+export function runNodes(
   api: KubernetesApi,
   names: readonly string[],
-  { signal }: { readonly signal: AbortSignal },
-): Promise<void> {
+  {
+    signal,
+    onProblem,
+  }: { readonly signal: AbortSignal; readonly onProblem: (error: unknown) => void },
+): void {
   const work = names.map(async (name) => {
     await persist(() => register(api, name), signal);
     while (!signal.aborted) {
@@ -24,14 +27,14 @@ export async function runNodes(
   const onPod = ({ type, object }: Change): void => {
     if (type === 'DELETED' || object.spec?.['nodeName'] === undefined) return;
     if (object.metadata.deletionTimestamp !== undefined) {
-      void persist(() => remove(api, object), signal);
+      persist(() => remove(api, object), signal).catch(onProblem);
     } else if (object.status?.['phase'] === 'Pending') {
       pods += 1;
-      const address = `10.97.${pods >> 8}.${pods & 255}`;
-      void persist(() => begin(api, object, address), signal);
+      const address = `10.97.${(pods >> 8) & 255}.${pods & 255}`;
+      persist(() => begin(api, object, address), signal).catch(onProblem);
     }
   };
-  await Promise.all([...work, api.follow('/api/v1/pods', onPod, { signal })]);
+  Promise.all([...work, api.follow('/api/v1/pods', onPod, { signal })]).catch(onProblem);
 }
 
 async function register(api: KubernetesApi, name: string): Promise<void> {

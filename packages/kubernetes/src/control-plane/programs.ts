@@ -1,25 +1,55 @@
-// The programs of Kubernetes' control plane on this machine.
-import { delimiter } from 'node:path';
-import { findTool } from '@corral/kit';
+// The programs of Kubernetes on this machine.
+import { basename, dirname, resolve } from 'node:path';
+import { ClusterError, findTool } from '@corral/kit';
+
+type Environment = Readonly<Record<string, string | undefined>>;
 
 export type Programs = {
   readonly apiServer: string;
-  readonly controllerManager: string;
-  readonly scheduler: string;
+  readonly kubectl: string | undefined;
+  /** Undefined where they were not asked for. */
+  readonly controllers: { readonly manager: string; readonly scheduler: string } | undefined;
 };
 
-/** They are looked for where envtest has them, then on PATH. Throws an error with a message for people. */
-export function findPrograms(environment: Readonly<Record<string, string | undefined>>): Programs {
-  const folders = [environment['KUBEBUILDER_ASSETS'], environment['PATH']];
-  const path = { PATH: folders.filter(Boolean).join(delimiter) };
-  const names = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
-  const [apiServer, controllerManager, scheduler] = names.map((name) => findTool(name, path));
-  if (apiServer === undefined || controllerManager === undefined || scheduler === undefined) {
-    const missing = names.filter((name) => findTool(name, path) === undefined);
-    throw new Error(
-      `${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} not on PATH. conda-forge has them: ` +
-        'micromamba create -y -p ~/kubernetes -c conda-forge kubernetes-server, then PATH=~/kubernetes/bin:$PATH',
-    );
-  }
-  return { apiServer, controllerManager, scheduler };
+/** Where envtest looks last. */
+const usualAssets = '/usr/local/kubebuilder/bin';
+const ofConda =
+  'install them from conda-forge: micromamba create -p ~/kubernetes -c conda-forge kubernetes-server kubernetes-client, then export KUBEBUILDER_ASSETS=~/kubernetes/bin';
+const ofEnvtest =
+  'install it with setup-envtest: export KUBEBUILDER_ASSETS="$(setup-envtest use -p path)"';
+
+/** They are looked for where envtest has them, then on PATH. Throws ClusterError E_PROGRAM_MISSING. */
+export function findPrograms(
+  environment: Environment,
+  { hasControllers }: { readonly hasControllers: boolean },
+): Programs {
+  const need = (name: string): string => {
+    const found = find(name, environment);
+    if (found !== undefined) return found;
+    const message = `there is no ${name} in KUBEBUILDER_ASSETS or on PATH`;
+    // setup-envtest has no controllers.
+    const remedies = hasControllers ? ([ofConda] as const) : ([ofEnvtest, ofConda] as const);
+    throw new ClusterError('E_PROGRAM_MISSING', message, { remedies });
+  };
+  return {
+    apiServer: need('kube-apiserver'),
+    kubectl: find('kubectl', environment),
+    controllers: hasControllers
+      ? { manager: need('kube-controller-manager'), scheduler: need('kube-scheduler') }
+      : undefined,
+  };
+}
+
+/** Its whole path: tests run in folders of their own. */
+function find(name: string, environment: Environment): string | undefined {
+  const variable = `TEST_ASSET_${name.toUpperCase().replaceAll('-', '_')}`;
+  const { [variable]: named = '', KUBEBUILDER_ASSETS: assets = '' } = environment;
+  const found =
+    named === ''
+      ? (findTool(name, {}, [assets]) ?? findTool(name, environment, [usualAssets]))
+      : findTool(basename(named), {}, [dirname(named)]);
+  if (found !== undefined || named === '') return found && resolve(found);
+  throw new ClusterError('E_PROGRAM_MISSING', `${variable} names ${named}, which is no program`, {
+    remedies: [`set ${variable} to the path of ${name}, or unset it`],
+  });
 }

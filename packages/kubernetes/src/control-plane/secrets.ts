@@ -1,0 +1,86 @@
+// The certificates, tokens and keys of one control plane, and the files that hold them.
+import { generateKeyPairSync, randomUUID } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { issueCertificates, systemClock } from '@corral/kit';
+import type { Certificate } from '@corral/kit';
+import { trustingFlags } from '@corral/witness/kubernetes';
+
+/** All are administrators. Their names tell in an audit log who has asked. */
+const users = ['admin', 'operator', 'test'] as const;
+type User = (typeof users)[number];
+
+export class Secrets {
+  readonly #folder: string;
+  readonly #tokens = new Map(users.map((user) => [user, randomUUID()]));
+  /** PEM. */
+  readonly ca: string;
+  readonly caFile: string;
+  readonly server: Certificate;
+  /** Of the witness, as a client of the API server. */
+  readonly front: Certificate;
+  /** With them an API server has our certificate, and believes the witness. */
+  readonly servingFlags: Readonly<Record<string, string>>;
+
+  /** `folder` is made. */
+  constructor(folder: string) {
+    this.#folder = folder;
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    const { authority, server, issueClient } = issueCertificates({
+      authorityName: 'corral',
+      hosts: ['127.0.0.1', 'localhost'],
+      now: systemClock.wallTime(),
+    });
+    this.ca = authority;
+    this.caFile = this.write('ca.crt', authority);
+    this.server = server;
+    this.front = issueClient('witness');
+    this.servingFlags = {
+      'bind-address': '127.0.0.1',
+      'tls-cert-file': this.write('server.crt', server.cert),
+      'tls-private-key-file': this.write('server.key', server.key),
+      ...trustingFlags(this.caFile),
+    };
+  }
+
+  tokenOf(user: User): string {
+    return this.#tokens.get(user) ?? '';
+  }
+
+  writeTokens(): string {
+    const lines = users.map((user) => `${this.tokenOf(user)},${user},${user},system:masters\n`);
+    return this.write('tokens.csv', lines.join(''));
+  }
+
+  /** Service accounts are signed with it. */
+  writeAccountsKey(): string {
+    const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+    return this.write(
+      'accounts.key',
+      privateKey.export({ type: 'pkcs1', format: 'pem' }).toString(),
+    );
+  }
+
+  /** As JSON, which is YAML, too, and which every language reads without a library. */
+  writeKubeconfig(user: User, url: string): string {
+    const authority = Buffer.from(this.ca).toString('base64');
+    const config = {
+      apiVersion: 'v1',
+      kind: 'Config',
+      clusters: [
+        { name: 'corral', cluster: { server: url, 'certificate-authority-data': authority } },
+      ],
+      users: [{ name: user, user: { token: this.tokenOf(user) } }],
+      contexts: [{ name: 'corral', context: { cluster: 'corral', user, namespace: 'default' } }],
+      'current-context': 'corral',
+    };
+    return this.write(`${user}.kubeconfig`, JSON.stringify(config, null, 2));
+  }
+
+  /** Gives the path of a file that only this user can read. */
+  write(name: string, text: string): string {
+    const file = join(this.#folder, name);
+    writeFileSync(file, text, { mode: 0o600 });
+    return file;
+  }
+}

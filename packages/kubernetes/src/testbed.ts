@@ -1,0 +1,112 @@
+// All that tests of an operator need: an API server that stays up, stand-ins for tests that start their own, and one
+// witness before all of them.
+import { join } from 'node:path';
+import { Etcd3Client } from '@corral/etcd-client/v3';
+import { systemClock } from '@corral/kit';
+import { KubernetesWitness, freePort } from '@corral/witness/kubernetes';
+import { Baseline } from './control-plane/baseline.js';
+import { ControlPlane } from './control-plane/control-plane.js';
+import type { ControlPlaneOptions } from './control-plane/control-plane.js';
+import { StandIns, envtestPrefix } from './envtest/stand-ins.js';
+import type { OwnFiles } from './envtest/stand-ins.js';
+
+export type TestbedOptions = ControlPlaneOptions & {
+  readonly files: OwnFiles;
+  /** The store where no fault is in the way; API servers take `etcdServers`. */
+  readonly members: readonly string[];
+};
+
+type Variables = Readonly<Record<string, string | undefined>>;
+
+/** Controllers answer the loss of an object with new ones, until its owner is gone, too. */
+const settling = { rounds: 5, ms: 200 };
+
+export class Testbed implements AsyncDisposable {
+  readonly witness = new KubernetesWitness(systemClock);
+  readonly #options: TestbedOptions;
+  readonly #plane: ControlPlane;
+  readonly #store: Etcd3Client;
+  #standIns: StandIns | undefined;
+  #baseline: Baseline | undefined;
+  #groups: readonly string[] = [];
+  #variables: Variables = {};
+
+  private constructor(options: TestbedOptions, plane: ControlPlane) {
+    this.#options = options;
+    this.#plane = plane;
+    this.#store = new Etcd3Client({ endpoints: options.members });
+  }
+
+  /** Throws ClusterError. */
+  static async start(options: TestbedOptions): Promise<Testbed> {
+    const testbed = new Testbed(options, await ControlPlane.start(options));
+    try {
+      await testbed.#open();
+    } catch (error) {
+      await testbed[Symbol.asyncDispose]();
+      throw error;
+    }
+    return testbed;
+  }
+
+  /** For the command under test. */
+  get variables(): Variables {
+    return this.#variables;
+  }
+
+  /** Brings back the objects after the start, and ends what tests have left running. Throws ClusterError. */
+  async reset(): Promise<void> {
+    this.#standIns?.clear();
+    await this.#store.delete({ prefix: envtestPrefix });
+    const hasControllers = this.#options.programs.controllers !== undefined;
+    for (let round = 0; round < settling.rounds; round += 1) {
+      if ((await this.#baseline?.restore()) === 0 || !hasControllers) break;
+      await systemClock.sleep(settling.ms);
+    }
+    // Tests that define a kind again wait until discovery has it, and must not meet the old one there.
+    await this.#plane.until('an API server without the kinds of the last run', async () =>
+      (await this.#groupsNow()).every((name) => this.#groups.includes(name)),
+    );
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#standIns?.close();
+    this.witness.close();
+    this.#store.close();
+    await this.#plane[Symbol.asyncDispose]();
+  }
+
+  async #open(): Promise<void> {
+    const { folder } = this.#options;
+    const { secrets, port } = this.#plane;
+    const frontOf = async (isDirect: boolean): Promise<string> => {
+      const server = { port, ca: secrets.ca, front: secrets.front };
+      const own = { host: '127.0.0.1', port: await freePort(), certificate: secrets.server };
+      return (await this.witness.standBefore({ ...own, server, isDirect })).url;
+    };
+    const { witness } = this;
+    this.#standIns = await StandIns.open({
+      ...this.#options,
+      secrets,
+      witness,
+      folder: join(folder, 'bin'),
+    });
+    this.#variables = {
+      ...this.#standIns.variables,
+      KUBECONFIG: secrets.writeKubeconfig('operator', await frontOf(false)),
+      CORRAL_DIRECT_KUBECONFIG: secrets.writeKubeconfig('test', await frontOf(true)),
+      // kubectl would keep what it learns of each port in the user's home.
+      KUBECACHEDIR: join(folder, 'cache'),
+      // Tests that run in a pod would take the cluster around that.
+      KUBERNETES_SERVICE_HOST: undefined,
+      KUBERNETES_SERVICE_PORT: undefined,
+    };
+    this.#groups = await this.#groupsNow();
+    this.#baseline = await Baseline.of(this.#store);
+  }
+
+  async #groupsNow(): Promise<readonly string[]> {
+    type Groups = { readonly groups: readonly { readonly name: string }[] };
+    return (await this.#plane.api.ask<Groups>('GET', '/apis')).groups.map(({ name }) => name);
+  }
+}
