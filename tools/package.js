@@ -40,6 +40,7 @@ const own = {
   page: 'dashboard/dist/main.js',
   container: 'dashboard/dist/container-main.js',
   doors: 'cluster/dist/nodes/doors/doors.worker.js',
+  'stand-in': 'kubernetes/dist/envtest/stand-in-main.js',
   'needed-node': 'kit/dist/machine/needed-node.js',
 };
 /** Users of corral/vitest have their own. */

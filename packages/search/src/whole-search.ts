@@ -35,6 +35,8 @@ export async function searchWhole(wishes: WholeSearch): Promise<Findings> {
   say(`runs the command ${plainRuns} times without a failure first\n`);
   const first = await open();
   const known = await runPlainly(first, protocol, wishes.limitMs);
+  const { said = [], spares, screen } = known.choice;
+  for (const line of said) say(`${line}\n`);
   if (kill !== undefined) say(`may be killed: ${mortalIn(known.last.seen, kill).join(', ')}\n`);
   const cases = only.length > 0 ? only.map((one) => asSeen(one, known)) : chosenCases(known);
   const { tries, failed } = known.plain;
@@ -43,13 +45,26 @@ export async function searchWhole(wishes: WholeSearch): Promise<Findings> {
   const stages = [first];
   while (stages.length < Math.min(jobs, cases.length)) stages.push(await open());
   const end = begun + wishes.timeMs + known.compilingMs;
-  const work = { cases, known, end, signal, say };
+  // A failure that somebody names is tried, whoever sends its request.
+  const work = {
+    cases,
+    known,
+    spares,
+    screen: only.length > 0 ? undefined : screen,
+    end,
+    signal,
+    say,
+  };
   const similar = only.length > 0 || failed > 0 ? undefined : known.choice.similar;
-  const { outcomes, problems, others } = await searchOn(stages, work, { similar, accepted });
-  const tried = new Set(outcomes.map(({ failure }) => failure));
+  const { outcomes, ofTest, problems, others } = await searchOn(stages, work, {
+    similar,
+    accepted,
+  });
+  const tried = new Set([...outcomes.map(({ failure }) => failure), ...ofTest]);
   const isLeft = (one: Failure): boolean => !tried.has(one);
   return findingsOf(outcomes, cases.filter(isLeft), accepted, {
     similar: others.filter(isLeft),
+    ofTest,
     failsAlone: failed > 0,
     problems,
     ...(known.plain.shown && { plain: known.plain.shown }),
@@ -80,8 +95,8 @@ async function searchOn(
   work: Work,
   { similar, accepted }: { similar: readonly Failure[] | undefined; accepted: ReadonlySet<string> },
 ): Promise<Searched & { readonly others: readonly Failure[] }> {
-  let { outcomes, problems } = await search(stages, work);
-  if (similar === undefined) return { outcomes, problems, others: [] };
+  let { outcomes, ofTest, problems } = await search(stages, work);
+  if (similar === undefined) return { outcomes, ofTest, problems, others: [] };
   const searchMore = async (cases: readonly Failure[], what: string): Promise<void> => {
     const { findings } = findingsOf(outcomes, [], accepted);
     const isCalm = findings.every(({ isAccepted }) => isAccepted) && problems.length === 0;
@@ -90,10 +105,11 @@ async function searchOn(
     work.say(`${counted(cases.length, 'failure')} ${what}, while there is time\n`);
     const more = await search(stages, { ...work, cases });
     outcomes = [...outcomes, ...more.outcomes];
+    ofTest = [...ofTest, ...more.ofTest];
     problems = more.problems;
   };
   await searchMore(similar, 'of similar requests');
   const pairs = pairsOf(outcomes);
   await searchMore(pairs, 'that come twice in a row');
-  return { outcomes, problems, others: [...similar, ...pairs] };
+  return { outcomes, ofTest, problems, others: [...similar, ...pairs] };
 }

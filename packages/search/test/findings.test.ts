@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { failureKinds } from '@corral/witness';
 import type { Failure, Seen } from '@corral/witness';
 import { compilingMs, usualLengthMs } from '../src/runs/attempt.js';
 import type { Attempt } from '../src/runs/attempt.js';
@@ -189,13 +190,14 @@ describe('findings', () => {
   });
 
   it('are named by what --only takes', () => {
+    const kinds = failureKinds.etcd;
     const failure: Failure = { name: 'Txn: if a#1=b: put a', count: 12, kind: 'refused' };
 
-    expect(readId(idOf(failure))).toEqual(failure);
+    expect(readId(idOf(failure), kinds)).toEqual(failure);
     expect(idOf({ ...lost, times: 2 })).toBe('Put queue/0#1=answer-lost-twice');
-    expect(readId('Put queue/0#1=answer-lost-twice')).toEqual({ ...lost, times: 2 });
-    expect(readId('delete queue/0')).toBeUndefined();
-    expect(readId('a#1=exploded')).toBeUndefined();
+    expect(readId('Put queue/0#1=answer-lost-twice', kinds)).toEqual({ ...lost, times: 2 });
+    expect(readId('delete queue/0', kinds)).toBeUndefined();
+    expect(readId('a#1=stale-cache', kinds)).toBeUndefined();
   });
 
   it('that were accepted are known again', () => {

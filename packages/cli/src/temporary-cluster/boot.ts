@@ -7,6 +7,7 @@ import { withUsersPath } from '../context/users-path.js';
 import type { CommonOptions } from '../options/forms.js';
 import { failoverNamed, progressOf, readSettings, storeOf, whole } from '../options/options.js';
 import { chosenRuntime } from '../options/runtime.js';
+import { UsageError } from '../render/error.js';
 
 export type BootFlags = CommonOptions & {
   readonly central?: string;
@@ -18,6 +19,9 @@ export type BootFlags = CommonOptions & {
   readonly set?: readonly string[];
   /** The command speaks TLS with the store. */
   readonly tls?: boolean;
+  /** The command speaks with an API server of Kubernetes. */
+  readonly kubernetes?: boolean;
+  readonly controllers?: boolean;
 };
 
 /** Those that say which cluster the command had. */
@@ -28,8 +32,30 @@ export function optionsOf(flags: BootFlags): readonly string[] {
     ...given.map((name) => `--${name} ${flags[name]}`),
     ...(flags.from === undefined ? [] : [`--from ${shellWord(flags.from)}`]),
     ...(flags.set ?? []).map((one) => `--set ${shellWord(one)}`),
-    ...(flags.tls === true ? ['--tls'] : []),
+    ...(['tls', 'kubernetes', 'controllers'] as const).flatMap((name) =>
+      flags[name] === true ? `--${name}` : [],
+    ),
   ];
+}
+
+/** Throws UsageError for flags that make no sense together. */
+export function checkBootFlags({ tls, kubernetes, controllers }: BootFlags): void {
+  if (controllers === true && kubernetes !== true) {
+    throw new UsageError('--controllers are those of Kubernetes: add --kubernetes');
+  }
+  if (tls === true && kubernetes === true) {
+    throw new UsageError(
+      '--tls is for clients of etcd; an API server always speaks TLS: leave it out',
+    );
+  }
+}
+
+/** The client URLs of the members themselves, where no fault of clients is in the way. */
+export async function membersOf(cluster: Cluster): Promise<readonly string[]> {
+  const { nodes } = await cluster.status({ units: false });
+  return nodes
+    .filter(({ role }) => role === 'central')
+    .flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
 }
 
 /** Nobody waits for a boot to learn that a word is wrong. Throws ClusterError E_PROGRAM_MISSING. */

@@ -4,12 +4,12 @@ import { constants } from 'node:os';
 import { startableWords, systemClock } from '@corral/kit';
 import { letGo, programError } from '@corral/cluster';
 import type { Attempt } from '@corral/search';
-import { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
+import { RecordedOutput } from './recorded-output.js';
 
 export type CommandRun = Pick<Attempt, 'from' | 'code' | 'isHung' | 'lengthMs' | 'output'>;
 
-/** The end of the output says which tests failed. */
-const linesMax = 400;
+/** The end of the output says which tests failed; an operator logs much behind that. */
+const linesMax = 2_000;
 /** A command may end with 0 when it is told to end. */
 const endedByUs = 128 + constants.signals.SIGTERM;
 /** Time to end in order, for one that took too long or was called off. */

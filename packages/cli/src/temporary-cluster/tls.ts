@@ -5,6 +5,7 @@ import { issueCertificates, systemClock, withMarks } from '@corral/kit';
 import type { Cluster } from '@corral/cluster';
 import { Witness } from '@corral/witness';
 import type { Tls } from '@corral/witness';
+import type { Surroundings } from './surroundings.js';
 
 export type Certified = {
   readonly tls: Tls;
@@ -40,15 +41,8 @@ export function certify(clusterFolder: string): Certified {
   };
 }
 
-export type TlsProxy = Pick<Certified, 'variables'> & {
-  readonly urls: readonly string[];
-  /** Resolves when members that were away are reached again. */
-  ready(): Promise<void>;
-  close(): Promise<void>;
-};
-
 /** The way to the cluster for a program that speaks TLS. */
-export async function openTlsProxy(cluster: Cluster): Promise<TlsProxy> {
+export async function openTlsProxy(cluster: Cluster): Promise<Surroundings> {
   const { tls, variables } = certify(cluster.folder);
   const members = await cluster.endpoints();
   const witness = await Witness.open({ members, clock: systemClock, tls });
@@ -56,7 +50,10 @@ export async function openTlsProxy(cluster: Cluster): Promise<TlsProxy> {
   return {
     variables,
     urls: witness.urls,
-    ready: () => witness.ready(),
+    async reset() {
+      await cluster.reset();
+      await witness.ready();
+    },
     close: () => witness.close(),
   };
 }

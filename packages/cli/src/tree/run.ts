@@ -24,6 +24,14 @@ export function addRun(
         )
         .option('--repeat <number>', 'run it so often, until it fails', '1')
         .option('--seed <number>', 'the same times by chance again')
+        .option(
+          '--kubernetes',
+          'an API server of Kubernetes on the cluster, in KUBECONFIG and for envtest',
+        )
+        .option(
+          '--controllers',
+          'with --kubernetes: its controllers and scheduler, and nodes that accept every pod',
+        )
         .option('--tls', 'https addresses, with their CA in ETCDCTL_CACERT')
         .option('--central <number>', 'central nodes (default: 3)')
         .option('--workers <number>', 'workers (default: 0)')
@@ -39,7 +47,8 @@ The command finds the cluster by ETCD_ENDPOINTS, ETCDCTL_ENDPOINTS, ETCDCTL_API,
 CORRAL_NAME, and CORRAL_API_URL for faults by HTTP. The exit code is the command's.
   corral run -- go test ./...
   corral run --fault 'kill leader @2s' -- pytest
-  corral run --fault 'pause leader --for 5s' --repeat 20 -- npm test`,
+  corral run --fault 'pause leader --for 5s' --repeat 20 -- npm test
+  corral run --kubernetes -- go test ./controllers/...`,
     )
     .action(async (words: readonly string[], flags: RunFlags) =>
       exit(

@@ -10,11 +10,13 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
       addStore(
         program
           .command('try')
-          .description('find the request to etcd whose failure a program does not survive')
+          .description(
+            'find the request to etcd or Kubernetes whose failure a program does not survive',
+          )
           .argument('<command...>', 'a test command; what begins with -- or here is its own')
           .option(
             '--time <duration>',
-            'ends by then with what it has found; compiling does not count (default: 2m; none with --only)',
+            'ends by then with what it has found; compiling does not count (default: 2m; 5m with --kubernetes; none with --only)',
           )
           .option(
             '--limit <duration>',
@@ -29,8 +31,20 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
           .option('--accept', 'write the findings to corral-try.json: later runs pass with them')
           .option('--junit <file>', "the result as JUnit's XML, too")
           .option('--page <file>', 'findings with requests and output side by side, as HTML')
+          .option(
+            '--kubernetes',
+            'an API server of Kubernetes on the cluster, in KUBECONFIG and for envtest',
+          )
+          .option(
+            '--controllers',
+            'with --kubernetes: its controllers and scheduler, and nodes that accept every pod',
+          )
+          .option(
+            '--operator <word>',
+            "with --kubernetes: a part of the operator's program, user or user agent (default: who watches)",
+          )
           .option('--tls', 'https addresses, with their CA in ETCDCTL_CACERT')
-          .option('--central <number>', 'central nodes (default: 3)')
+          .option('--central <number>', 'central nodes (default: 3; 1 with --kubernetes)')
           .option('--store <store>', 'corral or etcd')
           .option('--failover <way>', 'etcd or quick, as in corral up')
           .option('--runtime <runtime>', 'process or docker (default: process)'),
@@ -46,6 +60,8 @@ it, or the program dies (--kill). It finds the store by
 ETCD_ENDPOINTS, ETCDCTL_ENDPOINTS and CORRAL_URL. Requests that only prepare or check a test may go
 to CORRAL_DIRECT_ENDPOINTS, where nothing fails.
   corral try -- go test ./...
+With --kubernetes, requests of an operator to its API server fail; its test may use CORRAL_DIRECT_KUBECONFIG.
+  corral try --kubernetes -- go test ./controllers/...
 Exit codes: 0 survived what was tried, 6 no verdict, as when too little was tried,
 9 a finding that corral-try.json does not have.`,
     )

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, watch } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { runCommandUnderTest } from '../../src/commands/try/command-run.js';
+import { runCommandUnderTest } from '../../src/temporary-cluster/command-run.js';
 
 it('ends with the command, and not with what that has left behind', async () => {
   const script = 'setsid sleep 300 & echo $!; exit 3';

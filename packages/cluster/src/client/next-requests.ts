@@ -1,6 +1,9 @@
 // The next requests of programs that reach the stores at their doors: the keeper lets them fail.
-import { isCode } from '@corral/kit';
+import { isCode, systemClock } from '@corral/kit';
+import { NextFailures } from '../keeper/controller/next-failures.js';
 import type { FailureOrder, NextFailure } from '../model/runtime/request-failures.js';
+import { WaitingFailures } from '../nodes/doors/waiting-failures.js';
+import type { FailsNext } from '../nodes/doors/waiting-failures.js';
 import type { KeeperLink } from './keeper-link.js';
 
 export class NextRequests {
@@ -36,4 +39,25 @@ export class NextRequests {
   async forget(): Promise<void> {
     await this.#keeper.call('forgetFailures', {});
   }
+}
+
+/** The same for a witness in this process, which has seen all its connections from their start. */
+export function nextRequestsAt(witness: FailsNext): Pick<NextRequests, 'fail' | 'look' | 'forget'> {
+  const waiting = new WaitingFailures();
+  const failures = new NextFailures({
+    clock: systemClock,
+    killLeader: () => Promise.reject(new Error('this witness stands before no members')),
+    requests: {
+      watch: () => Promise.resolve(),
+      failNext: (order) => waiting.ask(witness, order),
+      forget: () => Promise.resolve(waiting.forget()),
+      unwatched: () => Promise.resolve(0),
+    },
+  });
+  return {
+    fail: (order) => failures.ask(order),
+    look: (id, { waitMs = 0, signal = new AbortController().signal } = {}) =>
+      failures.look(id, waitMs, signal),
+    forget: () => failures.forget(),
+  };
 }

@@ -1,7 +1,9 @@
 // Addresses at which single requests of a program can fail. The witness behind them is loaded when a test asks for it.
 import { ClusterError, milliseconds, systemClock } from '@corral/kit';
 import type { Duration } from '@corral/kit';
-import type { FailureKind, Seen, Witness } from '@corral/witness';
+import type { FailureKind as KindOf, Seen, Witness } from '@corral/witness';
+
+export type FailureKind = KindOf<'etcd'>;
 
 /** A request that is to fail. */
 export type ComingRequest = {

@@ -7,11 +7,17 @@ import { count, fieldsOf } from './orders.js';
 import { refuseRequest } from './refusals.js';
 import type { Source } from './source.js';
 
+type Kinds = readonly FailureOrder['kind'][];
+
 const waitMsMax = 600_000;
 const example = '{"name":"Put /jobs/*","kind":"answer-lost"}';
 
-export function failNextRoutes(app: FastifyInstance, { requests }: Source): void {
-  app.post('/api/v1/fail-next', ({ body }) => requests.fail(readFailure(body)));
+export function failNextRoutes(
+  app: FastifyInstance,
+  { requests }: Pick<Source, 'requests'>,
+  kinds: Kinds = requestFailureKinds,
+): void {
+  app.post('/api/v1/fail-next', ({ body }) => requests.fail(readFailure(body, kinds)));
   app.delete('/api/v1/fail-next', async () => {
     await requests.forget();
     return null;
@@ -30,14 +36,14 @@ export function failNextRoutes(app: FastifyInstance, { requests }: Source): void
 }
 
 /** Throws ClusterError E_CONFIG. */
-function readFailure(body: unknown): FailureOrder {
+function readFailure(body: unknown, kinds: Kinds): FailureOrder {
   const { name, kind: word, count: given = 1 } = fieldsOf(body, example);
   if (typeof name !== 'string' || name === '') {
     throw new ClusterError('E_CONFIG', `"name" must be that of a request, as in ${example}`);
   }
-  const kind = requestFailureKinds.find((one) => one === word);
+  const kind = kinds.find((one) => one === word);
   if (kind === undefined) {
-    throw new ClusterError('E_CONFIG', `"kind" must be one of ${requestFailureKinds.join(', ')}`);
+    throw new ClusterError('E_CONFIG', `"kind" must be one of ${kinds.join(', ')}`);
   }
   const order = { name, kind, count: count('count', given) };
   if (order.count > 0) return order;

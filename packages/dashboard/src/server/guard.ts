@@ -40,6 +40,15 @@ export function guard(
   app.setErrorHandler((error, _request, reply) => refuse(reply, error));
 }
 
+/** Many clients name a content type for a request without a body. */
+export function takeEmptyBodies(app: FastifyInstance): void {
+  app.addHook('onRequest', ({ headers }, _reply, done) => {
+    const { 'content-length': length = '0', 'transfer-encoding': encoding } = headers;
+    if (length === '0' && encoding === undefined) delete headers['content-type'];
+    done();
+  });
+}
+
 /** Browsers say where a request comes from, also where they leave out its origin. (Fetch Metadata) */
 function foreignWrite({ method, headers }: FastifyRequest): string | undefined {
   const site = headers['sec-fetch-site'];

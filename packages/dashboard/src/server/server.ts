@@ -7,7 +7,7 @@ import fastify from 'fastify';
 import type { FastifyInstance, RouteOptions } from 'fastify';
 import { page } from '#page';
 import { failNextRoutes } from './fail-next.js';
-import { guard } from './guard.js';
+import { guard, takeEmptyBodies } from './guard.js';
 import { keyRoutes } from './keys.js';
 import { logRoutes } from './logs.js';
 import { metricRoutes } from './metrics.js';
@@ -70,12 +70,7 @@ export function dashboardServer(
   app.removeContentTypeParser('text/plain');
   app.addHook('onRoute', onRoute);
   guard(app, options);
-  // Many clients name a content type for a request without a body.
-  app.addHook('onRequest', ({ headers }, _reply, done) => {
-    const { 'content-length': length = '0', 'transfer-encoding': encoding } = headers;
-    if (length === '0' && encoding === undefined) delete headers['content-type'];
-    done();
-  });
+  takeEmptyBodies(app);
   app.get('/:token', (_request, reply) => reply.redirect(`/${token}/`, 308));
   app.register(
     (below, _options, done) => {

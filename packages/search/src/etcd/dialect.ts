@@ -72,6 +72,7 @@ export const etcdDialect: Dialect = {
   server: 'Store',
   ofTest:
     'If your test itself sent this request, let it use CORRAL_DIRECT_ENDPOINTS: none fails there.',
+  hasTestLibrary: true,
   wordsOf: (kind, hit) =>
     kind === 'overtaken' && hit?.sort === 'watch' ? overtakenWatch : failureWords[kind],
   looseName,

@@ -28,6 +28,8 @@ export type Findings = {
   readonly untried: readonly Failure[];
   /** The same for requests like those that were tried. */
   readonly similar: readonly Failure[];
+  /** They would have hit requests that the test itself sent. */
+  readonly ofTest: readonly Failure[];
   /** The command fails now and then without any failure. */
   readonly failsAlone: boolean;
   /** Each ended the search on one stage. */
@@ -42,10 +44,11 @@ export function findingsOf(
   accepted: ReadonlySet<string>,
   {
     similar = [],
+    ofTest = [],
     failsAlone = false,
     problems = [],
     plain,
-  }: Partial<Pick<Findings, 'similar' | 'failsAlone' | 'problems' | 'plain'>> = {},
+  }: Partial<Pick<Findings, 'similar' | 'ofTest' | 'failsAlone' | 'problems' | 'plain'>> = {},
 ): Findings {
   const of = (verdict: Outcome['verdict']): readonly Outcome[] =>
     outcomes.filter((one) => one.verdict === verdict);
@@ -68,6 +71,7 @@ export function findingsOf(
     missed: of('missed'),
     untried,
     similar,
+    ofTest,
     failsAlone,
     problems,
     ...(plain && { plain }),

@@ -34,8 +34,11 @@ export function asTest(
 ): AsTest | undefined {
   const { kind, count, times = 1 } = failure;
   if (kind === 'late-start' || kind.startsWith('killed-') || times > 1) return undefined;
-  const name = shown === undefined ? failure.name : dialectOf(shown).looseName(failure.name, shown);
-  const { where, lines } = (languageOf(command)?.give ?? inShell)({ ...failure, name });
+  const dialect = dialectOf(shown);
+  const name = shown === undefined ? failure.name : dialect.looseName(failure.name, shown);
+  const language = languageOf(command);
+  const give = language === vitest && !dialect.hasTestLibrary ? inJavaScript : language?.give;
+  const { where, lines } = (give ?? inShell)({ ...failure, name });
   // A search counts from the start of the command, and these lines from their place.
   return {
     where: count > 1 ? `${where}, before the first such request of your tests` : where,

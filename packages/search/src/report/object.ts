@@ -2,7 +2,7 @@
 import type { Findings } from '../findings/findings.js';
 import { verdictOf } from '../findings/verdict.js';
 import type { Outcome } from '../runs/examine.js';
-import { idOf } from '../runs/failure-id.js';
+import { idOf, requestsOf } from '../runs/failure-id.js';
 
 export function objectOf(found: Findings, command: readonly string[]): object {
   const short = ({ failure, failed, tries, plainFailed, plainTries }: Outcome): object => ({
@@ -33,6 +33,7 @@ export function objectOf(found: Findings, command: readonly string[]): object {
     missed: found.missed.map(short),
     untried: found.untried.map(idOf),
     similar: found.similar.map(idOf),
+    ofTest: requestsOf(found.ofTest),
     problems: found.problems.map(({ message }) => message),
   };
 }

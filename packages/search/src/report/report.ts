@@ -4,9 +4,9 @@ import { counted, typingMistakes } from '@corral/kit';
 import type { Finding, Findings } from '../findings/findings.js';
 import { judge } from '../findings/verdict.js';
 import type { Outcome } from '../runs/examine.js';
-import { idOf } from '../runs/failure-id.js';
+import { idOf, requestsOf } from '../runs/failure-id.js';
 import { renderFinding } from './finding.js';
-import { ratesOf, shortWords } from './words.js';
+import { ofTestSaid, ratesOf, shortWords } from './words.js';
 
 /** More findings than fit on a screen begin with a list. */
 const unlistedMost = 3;
@@ -32,6 +32,8 @@ export function renderFindings(
     ...unclear.map((one) => `    ${idOf(one.failure)}   ${ratesOf(one)}\n`),
     ...summary('- did not come again', missed),
     ...(survived.length + findings.length === 0 ? missed.slice(0, 1).flatMap(sentInstead) : []),
+    ...(found.ofTest.length === 0 ? [] : [`- ${ofTestSaid}:\n`]),
+    ...requestsOf(found.ofTest).map((request) => `    ${request}\n`),
     ...(accepted === 0 ? [] : [`- accepted: ${accepted}\n`]),
     ...listOf(`no time for ${counted(untried.length, 'failure')}, --time gives more`, untried),
     // They are tried when nothing is to mend.

@@ -1,6 +1,7 @@
 // Failures, and what became of requests, in words for people.
 import type { FailureKind, Seen } from '@corral/witness';
 import { etcdDialect } from '../etcd/dialect.js';
+import { kubernetesDialect } from '../kubernetes/dialect.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Outcome } from '../runs/examine.js';
 import type { Dialect, FailureWords } from '../runs/protocol.js';
@@ -18,10 +19,18 @@ export const shortWords: Readonly<Record<FailureKind, string>> = {
   'killed-before': 'process killed before',
   'killed-after': 'process killed after',
   'late-start': 'store up late',
+  throttled: 'throttled',
+  conflict: 'conflict',
+  'stale-cache': 'stale cache',
+  'watch-expired': 'watch expired',
+  restarted: 'server away',
 };
 
-export function dialectOf(_run: Attempt): Dialect {
-  return etcdDialect;
+export const ofTestSaid =
+  'not tried, since your test failed with their error, and so seems to send them';
+
+export function dialectOf(run: Attempt | undefined): Dialect {
+  return run?.protocol === 'kubernetes' ? kubernetesDialect : etcdDialect;
 }
 
 export function wordsOf({ failure: { kind }, shown }: Outcome): FailureWords {

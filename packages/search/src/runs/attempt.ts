@@ -1,11 +1,13 @@
 // One run of a command, with everything that it and the witness said.
 import { haveCommonKeys } from '@corral/witness';
-import type { Failure, Seen } from '@corral/witness';
+import type { Failure, ProtocolName, Seen } from '@corral/witness';
 
 /** A line of output. `at` is a wall time in milliseconds; the text is without colours. */
 export type Said = { readonly at: number; readonly text: string };
 
 export type Attempt = {
+  /** Default: etcd. */
+  readonly protocol?: ProtocolName;
   readonly failure: Failure | undefined;
   /** Wall time of its start, in milliseconds. */
   readonly from: number;
@@ -15,7 +17,7 @@ export type Attempt = {
   readonly lengthMs: number;
   readonly output: readonly Said[];
   readonly seen: readonly Seen[];
-  /** Requests of the tests themselves go to CORRAL_DIRECT_ENDPOINTS. */
+  /** Requests of the tests themselves go where nothing fails. */
   readonly usesDirect?: boolean;
 };
 

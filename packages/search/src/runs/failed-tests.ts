@@ -2,6 +2,8 @@
 const patterns = [
   // go test
   /^\s*--- FAIL: (\S+)/,
+  // Ginkgo
+  /^\s*\[FAIL\] (.+)$/,
   // pytest
   /^FAILED ([^\s(]\S*)/,
   // unittest
@@ -39,6 +41,12 @@ export function reasonIn(lines: readonly string[], linesMax: number): readonly s
     const error = lines.findLastIndex((line) => /^[\w$.[]*(?:Error|Exception)\b/.test(line));
     const said = lines.slice(Math.max(0, error)).filter((line) => !/^\s+at /.test(line));
     return said.slice(0, linesMax);
+  }
+  const inGinkgo = lines.findLastIndex((line) => /^\s*\[FAILED\] (?!in \[)/.test(line));
+  if (inGinkgo >= 0) {
+    const said = lines.slice(inGinkgo, inGinkgo + linesMax);
+    const end = said.findIndex((line) => /^\s*In \[\w+\] at: /.test(line));
+    return said.slice(0, end === -1 ? undefined : end).map((line) => line.trim());
   }
   const inGo = lines.slice(lines.findIndex((line) => goFailure.test(line)) + 1);
   const saidInGo = inGo.filter((line) => /^\s+\S/.test(line) && !goFailure.test(line));

@@ -9,26 +9,16 @@ export function idOf({ name, count, kind, times }: Failure): string {
   return `${name}#${count}=${kind}${times === 2 ? twice : ''}`;
 }
 
-const kinds: readonly FailureKind[] = [
-  'answer-lost',
-  'refused',
-  'lease-expired',
-  'watch-ended',
-  'renewal-lost',
-  'watch-compacted',
-  'leader-killed',
-  'no-leader',
-  'overtaken',
-  'killed-before',
-  'killed-after',
-  'late-start',
-];
-
-/** Undefined for what is no such word. */
-export function readId(text: string): Failure | undefined {
+/** Undefined for what is no such word with one of these kinds. */
+export function readId(text: string, kinds: readonly FailureKind[]): Failure | undefined {
   const [, name = '', count = '', word] = /^(.*)#(\d+)=([a-z-]+)$/s.exec(text) ?? [];
   const isTwice = word?.endsWith(twice) === true;
   const kind = kinds.find((one) => one === (isTwice ? word.slice(0, -twice.length) : word));
   if (kind === undefined) return undefined;
   return { name, count: Number(count), kind, ...(isTwice && { times: 2 }) };
+}
+
+/** `create configmap in default#1`, each once. */
+export function requestsOf(failures: readonly Failure[]): readonly string[] {
+  return [...new Set(failures.map(({ name, count }) => `${name}#${count}`))];
 }

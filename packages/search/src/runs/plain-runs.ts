@@ -47,12 +47,19 @@ export async function runPlainly(
     if (!mayBeRace || runs.length === failingRunsMost) throw alwaysFails(run, runs.length);
   }
   const last = passed.at(-1);
-  if (last === undefined || last.seen.length === 0) throw protocol.unasked();
+  const choice = protocol.choose(passed, vocabulary());
+  if (
+    last === undefined ||
+    last.seen.length === 0 ||
+    choice.cases.length + choice.races.length === 0
+  ) {
+    throw protocol.unasked(passed);
+  }
   const failed = runs.length - passed.length;
   return {
     vocabulary: vocabulary(),
     last,
-    choice: protocol.choose(passed, vocabulary()),
+    choice,
     limitMs: limitMs ?? usualLengthMs(runs) + patienceMs,
     plain: { tries: runs.length, failed },
     failed,

@@ -5,8 +5,8 @@ import type { Attempt } from './attempt.js';
 export interface Protocol {
   /** The failures that are worth a run, from runs without any. */
   choose(plain: readonly Attempt[], vocabulary: Vocabulary): Choice;
-  /** For a command that passed, and sent nothing. */
-  unasked(): Error;
+  /** For a command that passed, and sent nothing that could fail. */
+  unasked(plain: readonly Attempt[]): Error;
 }
 
 export type Choice = {
@@ -16,7 +16,20 @@ export type Choice = {
   readonly similar: readonly Failure[];
   /** All orders that another request could change. */
   readonly races: readonly Failure[];
+  /** Lines for people, before the search. */
+  readonly said?: readonly string[];
+  readonly spares?: Spares;
+  readonly screen?: Screen;
 };
+
+/** Whether a request is the test's own, by what its protocol notes of it. */
+export type Spares = (request: object) => boolean;
+
+/** Runs the command, with that failure or without any. */
+export type RunWith = (failure?: Failure) => Promise<Attempt>;
+
+/** Finds out whose the request of a failure is. Gives what examines it, and nothing for one of the test. */
+export type Screen = (failure: Failure, run: RunWith) => Promise<RunWith | undefined>;
 
 export type FailureWords = {
   /** A sentence before the name of the request. */
@@ -34,6 +47,8 @@ export interface Dialect {
   readonly server: string;
   /** For a finding whose request may be the test's own. */
   readonly ofTest: string;
+  /** `cluster.failNext` lets its requests fail. */
+  readonly hasTestLibrary: boolean;
   /** `hit` is the request that failed. */
   wordsOf(kind: FailureKind, hit: Seen | undefined): FailureWords | undefined;
   /** Why the run failed, only where its trace proves that. */

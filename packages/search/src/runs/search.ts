@@ -5,6 +5,7 @@ import type { Attempt } from './attempt.js';
 import { examine, judgedAnew } from './examine.js';
 import type { Outcome, PlainRuns } from './examine.js';
 import { idOf } from './failure-id.js';
+import type { Screen, Spares } from './protocol.js';
 
 /** All that plain runs have in common. */
 export type Usual = {
@@ -23,6 +24,7 @@ export interface Stage {
 export type RunOptions = {
   readonly failure?: Failure | undefined;
   readonly vocabulary?: Vocabulary | undefined;
+  readonly spares?: Spares | undefined;
   /** Ends it when it takes longer. */
   readonly limitMs?: number;
   /** Ends it; default: the command's own. */
@@ -32,6 +34,8 @@ export type RunOptions = {
 export type Work = {
   readonly cases: readonly Failure[];
   readonly known: Usual;
+  readonly spares?: Spares | undefined;
+  readonly screen?: Screen | undefined;
   readonly end: number;
   readonly signal: AbortSignal;
   readonly say: (text: string) => void;
@@ -39,6 +43,8 @@ export type Work = {
 
 export type Searched = {
   readonly outcomes: readonly Outcome[];
+  /** They would hit the test's own requests. */
+  readonly ofTest: readonly Failure[];
   /** Each ended the search on one stage. */
   readonly problems: readonly Error[];
 };
@@ -49,21 +55,28 @@ const marks = { survived: '✓', broken: '✗', unclear: '?', missed: '-' };
 
 /** In their order, until the time is over or somebody calls it off: that ends the runs under way, too. */
 export async function search(stages: readonly Stage[], work: Work): Promise<Searched> {
-  const { end, say } = work;
+  const { end, say, spares, screen = (_, run) => Promise.resolve(run) } = work;
   const timeIsUp = new AbortController();
   const signal = AbortSignal.any([work.signal, timeIsUp.signal]);
   const leftMs = Math.min(Math.max(0, end - systemClock.now()), timerMsMax);
   const timer = systemClock.setTimer(leftMs, () => timeIsUp.abort());
   const { vocabulary, limitMs, plain } = work.known;
   const outcomes = new Map<Failure, Outcome>();
+  const ofTest: Failure[] = [];
   const problems: Error[] = [];
   const working = new Set(stages);
   const searchOn = async (stage: Stage, waiting: Failure[]): Promise<void> => {
     const run = (failure?: Failure): Promise<Attempt> =>
-      stage.run({ failure, vocabulary, limitMs, signal });
+      stage.run({ failure, vocabulary, spares, limitMs, signal });
     for (let next = waiting.shift(); next !== undefined && !isOver(); next = waiting.shift()) {
       try {
-        const outcome = await examine(next, run, { signal, plain });
+        const screened = await screen(next, run);
+        if (isOver()) return;
+        if (screened === undefined) {
+          ofTest.push(next);
+          continue;
+        }
+        const outcome = await examine(next, screened, { signal, plain });
         // Runs that came to their end count, also when the time is over.
         if (isOver() && (outcome.failed === 0 || outcomes.has(next))) return;
         outcomes.set(next, outcome);
@@ -87,5 +100,9 @@ export async function search(stages: readonly Stage[], work: Work): Promise<Sear
   );
   await searchFor(doubted.map(({ failure }) => failure));
   timer.cancel();
-  return { outcomes: [...outcomes.values()].map((one) => judgedAnew(one, plain)), problems };
+  return {
+    outcomes: [...outcomes.values()].map((one) => judgedAnew(one, plain)),
+    ofTest,
+    problems,
+  };
 }

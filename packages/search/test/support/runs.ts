@@ -69,5 +69,5 @@ export function pageOf(found: Findings, command: readonly string[] = ['go', 'tes
 export function recorded(): { readonly command: readonly string[]; readonly found: Findings } {
   const file = join(import.meta.dirname, '../page/jobs.json');
   const { command, found } = JSON.parse(readFileSync(file, 'utf8')) as ReturnType<typeof recorded>;
-  return { command, found: { ...found, problems: [] } };
+  return { command, found: { ...found, ofTest: [], problems: [] } };
 }

@@ -9,14 +9,19 @@ import { tell } from '../../context/context.js';
 import { withUsersPath } from '../../context/users-path.js';
 import { UsageError } from '../../render/error.js';
 import { whole } from '../../options/options.js';
-import { bootTemporaryCluster, optionsOf, requireProgram } from '../../temporary-cluster/boot.js';
+import {
+  bootTemporaryCluster,
+  checkBootFlags,
+  optionsOf,
+  requireProgram,
+} from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 import { environmentIn } from '../../temporary-cluster/environment.js';
 import { asOption, readPlannedFault, timed } from './planned-fault.js';
 import type { PlannedFault } from './planned-fault.js';
 import { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
 import { storyOf } from './story.js';
-import type { TlsProxy } from '../../temporary-cluster/tls.js';
+import type { Surroundings } from '../../temporary-cluster/surroundings.js';
 import type { Run } from './story.js';
 
 export type RunFlags = BootFlags & {
@@ -34,8 +39,7 @@ type Stage = {
   readonly flags: RunFlags;
   readonly context: Context;
   readonly corral: Corral;
-  /** For a command that speaks TLS. */
-  readonly proxy: TlsProxy | undefined;
+  readonly around: Surroundings;
 };
 
 /** Ctrl-C has ended the command: its person knows why. */
@@ -54,20 +58,39 @@ export async function runCommand(
   const repeat = whole('--repeat', flags.repeat ?? '1');
   const seed = whole('--seed', flags.seed ?? String(randomInt(1_000_000)));
   if (repeat === 0) throw new UsageError('--repeat 0: at least one run is needed');
+  checkBootFlags(flags);
   requireProgram(command, context);
+  const surround = await surroundingsFor(flags, context);
   const cluster = await bootTemporaryCluster('run', flags, context);
-  let proxy: TlsProxy | undefined;
+  let around: Surroundings | undefined;
   try {
-    await cluster.requests.watch();
     for (const { words } of faults) await findTarget(cluster, words);
-    if (flags.tls === true)
-      proxy = await (await import('../../temporary-cluster/tls.js')).openTlsProxy(cluster);
-    const stage = { cluster, command, flags, context, corral, proxy };
+    around = await surround(cluster);
+    const stage = { cluster, command, flags, context, corral, around };
     return await runAll(stage, faults, { repeat, seed });
   } finally {
-    await proxy?.close();
+    await around?.close();
     await cluster.down();
   }
+}
+
+/** Throws ClusterError E_PROGRAM_MISSING where Kubernetes is asked for, and is not there. */
+async function surroundingsFor(
+  flags: RunFlags,
+  context: Context,
+): Promise<(cluster: Cluster) => Promise<Surroundings>> {
+  if (flags.kubernetes === true) {
+    const { programsFor, surroundWithKubernetes } = await import('../../kubernetes/around-run.js');
+    const programs = programsFor(flags, context);
+    return (cluster) => surroundWithKubernetes(cluster, programs, context);
+  }
+  return async (cluster) => {
+    await cluster.requests.watch();
+    if (flags.tls === true)
+      return (await import('../../temporary-cluster/tls.js')).openTlsProxy(cluster);
+    const reset = async (): Promise<void> => void (await cluster.reset());
+    return { variables: {}, reset, close: () => Promise.resolve() };
+  };
 }
 
 /** A name that no node has is no reason to run tests first. Throws ClusterError E_UNKNOWN_NODE. */
@@ -81,7 +104,7 @@ async function runAll(
   faults: readonly PlannedFault[],
   { repeat, seed }: { readonly repeat: number; readonly seed: number },
 ): Promise<number> {
-  const { cluster, flags, context } = stage;
+  const { around, flags, context } = stage;
   const prng = seededPrng(seed);
   const isByChance = faults.some(({ atMs }) => atMs === undefined);
   let lengthMs = 0;
@@ -96,7 +119,7 @@ async function runAll(
     }
   }
   for (let count = 1; count <= repeat && !context.signal.aborted; count += 1) {
-    if (count > 1 || isByChance) await cluster.reset();
+    if (count > 1 || isByChance) await around.reset();
     const run = await runOnce(stage, timed(faults, lengthMs, prng));
     const which = repeat === 1 ? '' : `in run ${count} of ${repeat}`;
     if (run.code === interrupted) return run.code;
@@ -153,15 +176,14 @@ type Ended = Run & {
 };
 
 async function runOnce(stage: Stage, faults: readonly Required<PlannedFault>[]): Promise<Ended> {
-  const { cluster, command, context, proxy } = stage;
-  await proxy?.ready();
+  const { cluster, command, context, around } = stage;
   const last = (await cluster.events()).events.at(-1)?.id;
   // Behind a pipe many test runners drop their colours.
   const colours = context.terminal.colour.stdout ? { FORCE_COLOR: '1' } : {};
   const given = { ...colours, ...withUsersPath(context.environment) };
   const environment = {
-    ...(await environmentIn(cluster, given, proxy?.urls)),
-    ...proxy?.variables,
+    ...(await environmentIn(cluster, given, around.urls)),
+    ...around.variables,
   };
   const recorded = new RecordedOutput(context.ends, linesMax);
   const over = new AbortController();

@@ -1,5 +1,6 @@
 // try: in each run of a command one request to the store fails, which finds the failure that a program does not survive.
 import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { errorMessage, exitCodes, shellWord } from '@corral/kit';
@@ -16,19 +17,26 @@ import {
   writeFindingsPage,
   writeJunit,
 } from '@corral/search';
-import type { Findings, Verdict } from '@corral/search';
-import type { Failure } from '@corral/witness';
+import type { Findings, Protocol, Verdict } from '@corral/search';
+import { failureKinds } from '@corral/witness';
+import type { Failure, FailureKind } from '@corral/witness';
 import type { Context } from '../../context/context.js';
 import { show, tell } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
-import { bootTemporaryCluster, optionsOf, requireProgram } from '../../temporary-cluster/boot.js';
+import {
+  bootTemporaryCluster,
+  checkBootFlags,
+  optionsOf,
+  requireProgram,
+} from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
+import type { OpenStage } from '../../temporary-cluster/stage.js';
 import { outputForm } from '../../options/forms.js';
 import type { ResultForm } from '../../options/forms.js';
 import { duration, whole } from '../../options/options.js';
-import { membersToLoseOne } from './leader-death.js';
-import { ClusterStage, usualJobs } from './stage.js';
+import { membersToLoseOne } from './etcd/leader-death.js';
+import { EtcdStage } from './etcd/stage.js';
 
 export type TryFlags = BootFlags & {
   readonly time?: string;
@@ -36,6 +44,8 @@ export type TryFlags = BootFlags & {
   readonly only: readonly string[];
   /** A part of the command line of the program that may be killed. */
   readonly kill?: string;
+  /** A part of the name of the operator's clients. */
+  readonly operator?: string;
   readonly jobs?: string;
   readonly accept?: boolean;
   readonly junit?: string;
@@ -43,7 +53,8 @@ export type TryFlags = BootFlags & {
 };
 
 const acceptedName = 'corral-try.json';
-const searchMs = 120_000;
+/** Each run of envtest starts an API server. */
+const searchMs = { etcd: 120_000, kubernetes: 300_000 };
 
 type Wishes = {
   readonly form: ResultForm;
@@ -65,11 +76,10 @@ export async function runTry(
 ): Promise<number> {
   const wishes = wishesOf(flags, context);
   requireProgram(command, context);
-  const stages: ClusterStage[] = [];
-  const open = async (): Promise<ClusterStage> => {
-    const boot = (): Promise<Cluster> => bootTemporaryCluster('try', flags, context);
-    const { kill, tls: isTls = false } = flags;
-    const stage = await ClusterStage.open({ boot, isTls, kill, command, context });
+  const { protocol, openStage } = await settingOf(command, wishes, { flags, context });
+  const stages: OpenStage[] = [];
+  const open = async (): Promise<OpenStage> => {
+    const stage = await openStage();
     stages.push(stage);
     return stage;
   };
@@ -77,7 +87,6 @@ export async function runTry(
     if (flags.quiet !== true) tell(context, text);
   };
   try {
-    const protocol = etcdProtocol(wishes);
     const { signal } = context;
     const found = await searchWhole({ ...wishes, protocol, open, kill: flags.kill, signal, say });
     const verdict = await report(found, wishes, { command, flags, context });
@@ -91,12 +100,44 @@ export async function runTry(
   }
 }
 
+/** What the command speaks with. Throws ClusterError E_PROGRAM_MISSING. */
+async function settingOf(
+  command: readonly string[],
+  wishes: Wishes,
+  { flags, context }: { flags: TryFlags; context: Context },
+): Promise<{ readonly protocol: Protocol; readonly openStage: () => Promise<OpenStage> }> {
+  const { kill, operator, kubernetes, tls: isTls = false } = flags;
+  // No member fails below an API server, so one is enough.
+  const wanted = kubernetes === true ? { central: '1', ...flags } : flags;
+  const boot = (): Promise<Cluster> => bootTemporaryCluster('try', wanted, context);
+  const options = { boot, kill, command, context };
+  if (kubernetes !== true) {
+    return {
+      protocol: etcdProtocol(wishes),
+      openStage: () => EtcdStage.open({ ...options, isTls }),
+    };
+  }
+  const { KubernetesStage, kubernetesProtocol, programsFor } =
+    await import('../../kubernetes/stage.js');
+  const programs = programsFor(flags, context);
+  return {
+    protocol: kubernetesProtocol({ operator }),
+    openStage: () => KubernetesStage.open(options, programs),
+  };
+}
+
 /** All that can be wrong with them is said before a cluster boots. Throws UsageError. */
 function wishesOf(flags: TryFlags, context: Context): Wishes {
-  const jobs = whole('--jobs', flags.jobs ?? String(usualJobs()));
+  checkBootFlags(flags);
+  if (flags.operator !== undefined && flags.kubernetes !== true) {
+    throw new UsageError('--operator names a client of an API server: add --kubernetes');
+  }
+  // Each has its members and the command.
+  const usualJobs = Math.max(1, Math.floor(availableParallelism() / 2));
+  const jobs = whole('--jobs', flags.jobs ?? String(usualJobs));
   if (jobs === 0) throw new UsageError('--jobs 0: at least one is needed');
   if (flags.kill?.trim() === '') throw new UsageError('--kill: a part of a command line is needed');
-  const only = flags.only.map(readOnly);
+  const only = flags.only.map((text) => readOnly(text, failureKinds[protocolOf(flags)]));
   const canLoseLeader = whole('--central', flags.central ?? '3') >= membersToLoseOne;
   if (!canLoseLeader && only.some(({ kind }) => kind === 'leader-killed')) {
     throw new UsageError(`leader-killed needs --central ${membersToLoseOne} or more`);
@@ -129,6 +170,7 @@ async function report(
   const options = [
     ...optionsOf(flags),
     ...(flags.kill === undefined ? [] : [`--kill ${shellWord(flags.kill)}`]),
+    ...(flags.operator === undefined ? [] : [`--operator ${shellWord(flags.operator)}`]),
   ];
   if (junitPath !== undefined) writeJunit(junitPath, found, command);
   if (pagePath !== undefined) writeFindingsPage(pagePath, found, command, options);
@@ -142,12 +184,13 @@ async function report(
 }
 
 /** People stop at a single failure with a debugger: with --only, neither a run nor the search ends by itself. */
-function patienceOf({ time, limit, only }: TryFlags): {
+function patienceOf(flags: TryFlags): {
   readonly timeMs: number;
   readonly limitMs: number | undefined;
 } {
+  const { time, limit, only } = flags;
   const [usualTimeMs, usualLimitMs] =
-    only.length > 0 ? [Infinity, Infinity] : [searchMs, undefined];
+    only.length > 0 ? [Infinity, Infinity] : [searchMs[protocolOf(flags)], undefined];
   return {
     timeMs: time === undefined ? usualTimeMs : duration('--time', time),
     limitMs: limit === undefined ? usualLimitMs : duration('--limit', limit),
@@ -172,8 +215,14 @@ function reportPath(
   throw new UsageError(`${option} ${name}: that is no file`);
 }
 
-function readOnly(text: string): Failure {
-  const failure = readId(text);
+function protocolOf({ kubernetes }: TryFlags): keyof typeof failureKinds {
+  return kubernetes === true ? 'kubernetes' : 'etcd';
+}
+
+function readOnly(text: string, kinds: readonly FailureKind[]): Failure {
+  const failure = readId(text, kinds);
   if (failure !== undefined) return failure;
-  throw new UsageError(`--only '${text}': NAME#COUNT=FAILURE is needed, as a finding has it`);
+  throw new UsageError(
+    `--only '${text}': NAME#COUNT=FAILURE is needed, as a finding has it. FAILURE is one of ${kinds.join(', ')}`,
+  );
 }

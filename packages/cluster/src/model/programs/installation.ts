@@ -25,6 +25,10 @@ export type Installation = {
   readonly page: string;
   /** The thread of the addresses for clients, likewise. */
   readonly doors: string;
+  /** What envtest starts in place of its programs, likewise. */
+  readonly standIn: string;
+  /** Our `etcd`, which is on no node. */
+  readonly etcd: string;
   /** Files of which one is written anew when our programs change. */
   readonly marks: () => readonly string[];
 };
@@ -78,6 +82,8 @@ function findPackage(from: string): Installation | undefined {
     keeper: join(from, 'keeper.js'),
     page: join(from, 'page.js'),
     doors: join(from, 'doors.js'),
+    standIn: join(from, 'stand-in.js'),
+    etcd: join(from, 'programs', 'etcd.mjs'),
   };
 }
 
@@ -101,6 +107,8 @@ function findClone(from: string): Installation {
     keeper: join(packages, 'cluster', 'dist', 'keeper', 'launch-keeper-main.cjs'),
     page: join(packages, 'dashboard', 'dist', 'main.js'),
     doors: join(packages, 'cluster', 'dist', 'nodes', 'doors', 'doors.worker.js'),
+    standIn: join(packages, 'kubernetes', 'dist', 'envtest', 'stand-in-main.js'),
+    etcd: join(packages, 'kv-raft', 'bin', 'etcd.js'),
     marks: () => (folder === undefined ? [] : buildMarks(join(folder, 'packages'))),
   };
 }

@@ -3,7 +3,7 @@ import type { FailureKind } from '@corral/witness';
 
 /** `late-start` hits no request, and only a search knows which processes it may kill. */
 export type RequestFailureKind = Exclude<
-  FailureKind,
+  FailureKind<'etcd'>,
   'late-start' | 'killed-before' | 'killed-after'
 >;
 
@@ -22,7 +22,7 @@ export const requestFailureKinds = Object.keys({
 /** The `count`th request of that name from now on fails. A star in the name stands for any text. */
 export type FailureOrder = {
   readonly name: string;
-  readonly kind: RequestFailureKind;
+  readonly kind: FailureKind;
   readonly count: number;
 };
 

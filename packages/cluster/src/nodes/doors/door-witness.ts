@@ -1,21 +1,19 @@
 // The witness behind all doors of a cluster. It is loaded when the first request is to fail.
 import type { Socket } from 'node:net';
 import { systemClock } from '@corral/kit';
-import type { LinkWitness, LocalEnd, Seen } from '@corral/witness';
+import type { LinkWitness, LocalEnd } from '@corral/witness';
 import type {
   FailureOrder,
   FailureOutcome,
   KillLeader,
 } from '../../model/runtime/request-failures.js';
-
-const undone = 'it was undone before its request came';
+import { WaitingFailures } from './waiting-failures.js';
 
 export class DoorWitness {
   readonly #members: () => readonly string[];
   readonly #killLeader: KillLeader;
   #witness: LinkWitness | undefined;
-  /** Each ends the wait of one failure. */
-  readonly #waiting = new Set<() => void>();
+  readonly #waiting = new WaitingFailures();
 
   /** `members` gives the URLs to which the doors lead. */
   constructor(members: () => readonly string[], killLeader: KillLeader) {
@@ -38,31 +36,12 @@ export class DoorWitness {
   }
 
   /** Resolves when its request has come, or is not waited for any more. */
-  failNext({ name, kind, count }: FailureOrder): Promise<FailureOutcome> {
-    return new Promise((resolve, reject) => {
-      const next = this.#witness?.failNext(name, kind, count);
-      if (next === undefined) {
-        reject(new Error('no request can fail: nobody watches them'));
-        return;
-      }
-      const forget = (): void => {
-        if (next.cancel()) resolve({ hit: null, problem: undone });
-      };
-      this.#waiting.add(forget);
-      void next.came.then((seen) => {
-        this.#waiting.delete(forget);
-        resolve(outcomeOf(seen));
-      });
-    });
+  failNext(order: FailureOrder): Promise<FailureOutcome> {
+    if (this.#witness !== undefined) return this.#waiting.ask(this.#witness, order);
+    return Promise.reject(new Error('no request can fail: nobody watches them'));
   }
 
   forget(): void {
-    for (const forget of this.#waiting) forget();
-    this.#waiting.clear();
+    this.#waiting.forget();
   }
-}
-
-function outcomeOf({ text, answer, failure, problem }: Seen): FailureOutcome {
-  const hit = failure === undefined ? null : { request: text, answer: answer ?? null };
-  return { hit, problem: problem ?? null };
 }

@@ -52,6 +52,7 @@ function restOf(found: Findings): readonly string[] {
     ['Accepted', failures(accepted.flatMap(({ outcome, alike }) => [outcome, ...alike]))],
     ['No time for them, --time gives more', found.untried],
     ['Not tried, of requests like these', found.similar],
+    ['Not tried, of requests that your test seems to send', found.ofTest],
   ];
   return lists
     .filter(([, some]) => some.length > 0)

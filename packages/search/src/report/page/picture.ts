@@ -3,6 +3,7 @@
 import { escapeHtml } from '@corral/checker';
 import { counted } from '@corral/kit';
 import type { Attempt } from '../../runs/attempt.js';
+import { dialectOf } from '../words.js';
 import { drawOutput, drawSteps } from './drawn-steps.js';
 import type { Side } from './drawn-steps.js';
 import { outlineOf } from './outline.js';
@@ -31,7 +32,9 @@ export function drawRuns(shown: Attempt, plain: Attempt | undefined, id: string)
   const draw = (which: keyof Row, name: string, run: Attempt): string => {
     const output = outputBeside(run, steps[which]);
     const side: Side = { clients, lanes: lanes.length, output, different, id };
-    const heads = headsOf(lanes, clients.length > lanesMost) + drawOutput(output.get(undefined));
+    const heads =
+      headsOf(lanes, clients.length > lanesMost, dialectOf(run).server) +
+      drawOutput(output.get(undefined));
     const items = parts.map((part, i) => drawPart(part, { which, side, place: i + 2 }));
     return `<section class="run"><h3>${name}</h3>\n<ol><li class="heads">${heads}</li>\n${items.join('\n')}</ol></section>`;
   };
@@ -61,13 +64,13 @@ function sentenceOn(difference: Difference | undefined, id: string): string {
     : `First difference: <a href="#${id}">${escapeHtml(difference.text)}</a>`;
 }
 
-function headsOf(lanes: readonly string[], isShared: boolean): string {
+function headsOf(lanes: readonly string[], isShared: boolean, server: string): string {
   const lines = lanes.map((_, i) => `<i style="--lane:${i}"></i>`);
   const names = lanes.map((name, i) => {
     const more = isShared && i === lanes.length - 1 ? '+' : '';
     return `<b style="--lane:${i}">${escapeHtml(name)}${more}</b>`;
   });
-  return `${lines.join('')}<i class="store"></i>${names.join('')}<b class="store">Store</b>`;
+  return `${lines.join('')}<i class="store"></i>${names.join('')}<b class="store">${server}</b>`;
 }
 
 /** Nothing where only the other run has it: its place in the grid stays empty. */

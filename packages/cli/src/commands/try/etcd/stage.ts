@@ -1,19 +1,16 @@
 // A cluster with a witness before it, where the command under test runs again and again with an empty store.
-import { availableParallelism } from 'node:os';
 import { emptyStore } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
-import type { Attempt, RunOptions, Stage } from '@corral/search';
+import type { Attempt, RunOptions } from '@corral/search';
 import { FaithfulProxy, Witness } from '@corral/witness';
-import type { Context } from '../../context/context.js';
-import { withUsersPath } from '../../context/users-path.js';
-import { environmentIn } from '../../temporary-cluster/environment.js';
-import { certify } from '../../temporary-cluster/tls.js';
-import type { Certified } from '../../temporary-cluster/tls.js';
-import { runCommandUnderTest } from './command-run.js';
+import { membersOf } from '../../../temporary-cluster/boot.js';
+import { runUnderTest } from '../../../temporary-cluster/stage.js';
+import type { OpenStage, StageOptions } from '../../../temporary-cluster/stage.js';
+import { certify } from '../../../temporary-cluster/tls.js';
+import type { Certified } from '../../../temporary-cluster/tls.js';
 import { LeaderDeath } from './leader-death.js';
 
-const firstLimitMs = 600_000;
 const returnLimitMs = 60_000;
 
 type Parts = {
@@ -27,50 +24,38 @@ type Parts = {
   readonly ids: string | undefined;
 };
 
-type StageOptions = {
-  readonly boot: () => Promise<Cluster>;
+type EtcdStageOptions = StageOptions & {
   /** The command speaks TLS. */
   readonly isTls: boolean;
-  /** Programs with that word in their command line may be killed. */
-  readonly kill: string | undefined;
-  readonly command: readonly string[];
-  readonly context: Context;
 };
 
-export class ClusterStage implements Stage {
-  readonly #options: StageOptions;
+export class EtcdStage implements OpenStage {
+  readonly #options: EtcdStageOptions;
   #parts: Parts;
   #isUsed = false;
   #isClosed = false;
 
-  private constructor(options: StageOptions, parts: Parts) {
+  private constructor(options: EtcdStageOptions, parts: Parts) {
     this.#options = options;
     this.#parts = parts;
   }
 
-  static async open(options: StageOptions): Promise<ClusterStage> {
-    return new ClusterStage(options, await partsOf(options));
+  static async open(options: EtcdStageOptions): Promise<EtcdStage> {
+    return new EtcdStage(options, await partsOf(options));
   }
 
   async run(options: RunOptions = {}): Promise<Attempt> {
-    const { failure, vocabulary, limitMs = firstLimitMs } = options;
-    const { command, context, kill } = this.#options;
+    const { failure, vocabulary } = options;
     await this.#clear();
     const { cluster, witness, side, certified } = this.#parts;
-    const { environment, folder } = context;
-    const { signal = context.signal } = options;
-    const given = { ...withUsersPath(environment), PYTHONUNBUFFERED: '1' };
-    const env = {
-      ...(await environmentIn(cluster, given, witness.urls)),
-      ...certified?.variables,
-      CORRAL_DIRECT_ENDPOINTS: side.url,
-    };
-    witness.begin({
-      clients: { kill },
-      ...(failure === undefined ? {} : { failure }),
-      ...(vocabulary === undefined ? {} : { vocabulary }),
+    const clients = { kill: this.#options.kill };
+    const ran = await runUnderTest(this.#options, options, {
+      cluster,
+      urls: witness.urls,
+      variables: { ...certified?.variables, CORRAL_DIRECT_ENDPOINTS: side.url },
+      begin: () =>
+        witness.begin({ clients, ...(failure && { failure }), ...(vocabulary && { vocabulary }) }),
     });
-    const ran = await runCommandUnderTest(command, { cwd: folder, env, limitMs, signal });
     return { ...ran, failure, usesDirect: side.isUsed, seen: [...witness.seen] };
   }
 
@@ -113,14 +98,11 @@ export class ClusterStage implements Stage {
 }
 
 /** A new cluster, with its witness. Where one of them fails, nothing is left. */
-async function partsOf({ boot, isTls }: StageOptions): Promise<Parts> {
+async function partsOf({ boot, isTls }: EtcdStageOptions): Promise<Parts> {
   const cluster = await boot();
   let side: FaithfulProxy | undefined;
   try {
-    const { nodes } = await cluster.status({ units: false });
-    const members = nodes
-      .filter(({ role }) => role === 'central')
-      .flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
+    const members = await membersOf(cluster);
     const certified = isTls ? certify(cluster.folder) : undefined;
     const common = { clock: systemClock, tls: certified?.tls };
     side = await FaithfulProxy.open({ ...common, member: members.at(-1) ?? '' });
@@ -144,9 +126,4 @@ async function idsOf([url = '']: readonly string[]): Promise<string | undefined>
     .map(({ ID }) => ID)
     .sort()
     .join();
-}
-
-/** As many as the machine carries: each has three members and the command. */
-export function usualJobs(): number {
-  return Math.max(1, Math.floor(availableParallelism() / 2));
 }

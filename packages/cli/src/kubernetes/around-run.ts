@@ -1,0 +1,45 @@
+// What `corral run --kubernetes` puts around its command.
+import { nextRequestsAt } from '@corral/cluster';
+import type { Cluster } from '@corral/cluster';
+import { startFailNextFront } from '@corral/dashboard/fail-next';
+import type { Programs } from '@corral/kubernetes';
+import { failureKinds } from '@corral/witness';
+import type { Context } from '../context/context.js';
+import type { Surroundings } from '../temporary-cluster/surroundings.js';
+import { startTestbed } from './testbed.js';
+
+export { programsFor } from './testbed.js';
+
+const returnLimitMs = 60_000;
+/** Only a search knows which processes it may kill. */
+const kinds = failureKinds.kubernetes.filter((kind) => !kind.startsWith('killed-'));
+
+export async function surroundWithKubernetes(
+  cluster: Cluster,
+  programs: Programs,
+  context: Context,
+): Promise<Surroundings> {
+  const testbed = await startTestbed(cluster, programs, context);
+  const requests = nextRequestsAt(testbed.witness);
+  const { pageUrl: page } = cluster;
+  const front = await (
+    page === undefined ? undefined : startFailNextFront({ page, requests, kinds })
+  )?.catch(async (error: unknown) => {
+    await testbed[Symbol.asyncDispose]();
+    throw error;
+  });
+  return {
+    variables: { ...testbed.variables, ...(front && { CORRAL_API_URL: `${front.url}api/v1` }) },
+    async reset() {
+      await requests.forget();
+      await cluster.heal();
+      await cluster.waitFor.healthy({ within: returnLimitMs });
+      await testbed.witness.begin({ isNoted: false });
+      await testbed.reset();
+    },
+    async close() {
+      await front?.close();
+      await testbed[Symbol.asyncDispose]();
+    },
+  };
+}

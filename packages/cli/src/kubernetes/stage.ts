@@ -1,0 +1,67 @@
+// An API server with a witness before it, where the tests of an operator run again and again without objects.
+import type { Cluster } from '@corral/cluster';
+import type { Programs, Testbed } from '@corral/kubernetes';
+import type { Attempt, RunOptions } from '@corral/search';
+import { membersOf } from '../temporary-cluster/boot.js';
+import { runUnderTest } from '../temporary-cluster/stage.js';
+import type { OpenStage, StageOptions } from '../temporary-cluster/stage.js';
+import { startTestbed } from './testbed.js';
+
+export { kubernetesProtocol } from '@corral/search/kubernetes';
+export { programsFor } from './testbed.js';
+
+export class KubernetesStage implements OpenStage {
+  readonly #options: StageOptions;
+  readonly #cluster: Cluster;
+  readonly #testbed: Testbed;
+  #isUsed = false;
+
+  private constructor(options: StageOptions, cluster: Cluster, testbed: Testbed) {
+    this.#options = options;
+    this.#cluster = cluster;
+    this.#testbed = testbed;
+  }
+
+  static async open(options: StageOptions, programs: Programs): Promise<KubernetesStage> {
+    const cluster = await options.boot();
+    try {
+      return new KubernetesStage(
+        options,
+        cluster,
+        await startTestbed(cluster, programs, options.context),
+      );
+    } catch (error) {
+      await cluster.down();
+      throw error;
+    }
+  }
+
+  async run(run: RunOptions = {}): Promise<Attempt> {
+    const { failure, vocabulary, spares } = run;
+    const { witness, variables } = this.#testbed;
+    const clients = { kill: this.#options.kill, isNamed: true };
+    await witness.begin({ isNoted: false });
+    if (this.#isUsed) await this.#testbed.reset();
+    this.#isUsed = true;
+    // Lines of tests that ask for a failure do nothing where this is not ETCD_ENDPOINTS.
+    const [member] = await membersOf(this.#cluster);
+    const ran = await runUnderTest(this.#options, run, {
+      cluster: this.#cluster,
+      variables: { ...variables, CORRAL_DIRECT_ENDPOINTS: member },
+      begin: () =>
+        witness.begin({
+          clients,
+          spares,
+          ...(failure && { failure }),
+          ...(vocabulary && { vocabulary }),
+        }),
+    });
+    const { usesDirect, seen } = witness;
+    return { ...ran, protocol: 'kubernetes', failure, usesDirect, seen: [...seen] };
+  }
+
+  async close(): Promise<void> {
+    await this.#testbed[Symbol.asyncDispose]();
+    await this.#cluster.down();
+  }
+}

@@ -1,0 +1,41 @@
+// What all stages of `corral try` have in common: a cluster of their own, and the command that runs there.
+import type { Cluster } from '@corral/cluster';
+import type { RunOptions, Stage } from '@corral/search';
+import type { Context } from '../context/context.js';
+import { withUsersPath } from '../context/users-path.js';
+import { runCommandUnderTest } from './command-run.js';
+import type { CommandRun } from './command-run.js';
+import { environmentIn } from './environment.js';
+
+const firstLimitMs = 600_000;
+
+export type StageOptions = {
+  readonly boot: () => Promise<Cluster>;
+  /** Programs with that word in their command line may be killed. */
+  readonly kill: string | undefined;
+  readonly command: readonly string[];
+  readonly context: Context;
+};
+
+export interface OpenStage extends Stage {
+  /** Nothing of it is left. */
+  close(): Promise<void>;
+}
+
+export async function runUnderTest(
+  { command, context }: StageOptions,
+  { limitMs = firstLimitMs, signal = context.signal }: RunOptions,
+  around: {
+    readonly cluster: Cluster;
+    /** In place of those of the members. */
+    readonly urls?: readonly string[];
+    readonly variables: Readonly<Record<string, string | undefined>>;
+    /** Just before the command starts: the witness counts its times from there. */
+    readonly begin: () => Promise<void> | void;
+  },
+): Promise<CommandRun> {
+  const given = { ...withUsersPath(context.environment), PYTHONUNBUFFERED: '1' };
+  const env = { ...(await environmentIn(around.cluster, given, around.urls)), ...around.variables };
+  await around.begin();
+  return runCommandUnderTest(command, { cwd: context.folder, env, limitMs, signal });
+}

@@ -1,0 +1,49 @@
+// The HTTP API of a cluster at another address, where `fail-next` is about another witness than that of its members.
+import { request as httpRequest } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { pipeline } from 'node:stream';
+import type { FailureOrder } from '@corral/cluster';
+import { schemaless } from '@corral/kit';
+import fastify from 'fastify';
+import type { FastifyInstance } from 'fastify';
+import { failNextRoutes } from './fail-next.js';
+import { guard, takeEmptyBodies } from './guard.js';
+import type { Source } from './source.js';
+
+/** Gives the address in place of `page`, which is that of the cluster's page. */
+export async function startFailNextFront(options: {
+  readonly page: string;
+  readonly requests: Source['requests'];
+  readonly kinds: readonly FailureOrder['kind'][];
+}): Promise<{ readonly url: string; close(): Promise<void> }> {
+  const { requests, kinds } = options;
+  const page = new URL(options.page);
+  const token = page.pathname.replaceAll('/', '');
+  const settings = { schemaController: schemaless, forceCloseConnections: true };
+  const app = fastify(settings) as unknown as FastifyInstance;
+  guard(app, { token });
+  takeEmptyBodies(app);
+  app.addHook('onRequest', (request, reply, done) => {
+    if (request.is404) {
+      const { method, url: path, headers } = request.raw;
+      const passed = httpRequest(page, { method, path, headers, agent: false }, (answer) => {
+        reply.raw.writeHead(answer.statusCode ?? 0, answer.headers).flushHeaders();
+        pipeline(answer, reply.raw, () => undefined);
+      });
+      passed.on('error', () => reply.raw.destroy());
+      request.raw.pipe(passed);
+      reply.hijack();
+    }
+    done();
+  });
+  app.register(
+    (below, _options, done) => {
+      failNextRoutes(below, { requests }, kinds);
+      done();
+    },
+    { prefix: '/:token' },
+  );
+  await app.listen({ host: '127.0.0.1', port: 0 });
+  const { port } = app.server.address() as AddressInfo;
+  return { url: `http://127.0.0.1:${port}/${token}/`, close: () => app.close() };
+}
