@@ -49,13 +49,19 @@ export type CallOptions = {
 };
 
 /** A request that an endpoint did not take, and why. */
-export type Attempt = { readonly endpoint: string; readonly cause: unknown };
+export type Attempt = {
+  readonly endpoint: string;
+  readonly cause: unknown;
+  /** It is an etcd that does not serve this API. */
+  readonly lacksApi?: boolean | undefined;
+};
 
 /** The last of an endpoint: how it failed, or a server error that was no answer to the request. */
 type Failed = {
   readonly cause: unknown;
   readonly kind: HttpFailure['kind'] | 'refused' | 'unserved';
   readonly answer?: Answered;
+  readonly lacksApi?: boolean;
 };
 
 /** Between two rounds: a cluster that elects a leader needs a moment, one that starts some more. */
@@ -121,7 +127,11 @@ export class EtcdSender {
     const refusal = [...failed.values()].findLast(({ answer }) => answer !== undefined);
     const isAnswer = options.idempotent || refusal?.kind === 'unserved';
     if (refusal?.answer !== undefined && isAnswer) return refusal.answer;
-    const attempts: Attempt[] = [...failed].map(([endpoint, { cause }]) => ({ endpoint, cause }));
+    const attempts: Attempt[] = [...failed].map(([endpoint, { cause, lacksApi }]) => ({
+      endpoint,
+      cause,
+      lacksApi,
+    }));
     const tried = attempts.map(({ endpoint, cause }) => `${endpoint} (${errorMessage(cause)})`);
     throw new ClientError(
       'E_NO_ENDPOINT',
@@ -157,7 +167,7 @@ export class EtcdSender {
           ? await this.#rules.whyUnfit(this.connections, endpoint, request.signal)
           : undefined;
         if (unfit !== undefined) {
-          failed.set(endpoint, { kind: 'unusable', cause: unfit });
+          failed.set(endpoint, { kind: 'unusable', cause: unfit, lacksApi: true });
           this.endpoints.failed(endpoint);
           continue;
         }

@@ -30,13 +30,20 @@ const words =
 
 // Each API has a client and commands of its own; only those that are asked for are loaded.
 const chosen = process.env['ETCDCTL_API'] || undefined;
-if ((chosen ?? (await import('./which-api.js')).apiOf(words)) === '3') {
-  process.once('SIGTERM', interrupt);
-  const { interruptedCode, runEtcdctl3 } = await import('../etcdctl3/run.js');
-  process.exitCode = await runEtcdctl3(words, io);
-  if (process.exitCode === interruptedCode && received !== undefined) endBy(received);
+const which = chosen === undefined ? await import('./which-api.js') : undefined;
+if ((chosen ?? which?.apiOf(words)) === '3') {
+  process.exitCode = await runByV3();
 } else {
   const { runEtcdctl } = await import('./run.js');
-  process.exitCode = await runEtcdctl(words, { ...io, isFree: chosen === undefined });
+  const withoutV2 = which?.servesForV3(words, io.environment) === true ? runByV3 : undefined;
+  process.exitCode = await runEtcdctl(words, { ...io, isFree: chosen === undefined }, withoutV2);
 }
 input.close();
+
+async function runByV3(): Promise<number> {
+  process.once('SIGTERM', interrupt);
+  const { interruptedCode, runEtcdctl3 } = await import('../etcdctl3/run.js');
+  const code = await runEtcdctl3(words, io);
+  if (code === interruptedCode && received !== undefined) endBy(received);
+  return code;
+}

@@ -20,14 +20,22 @@ import { runClusterHealth, runMember } from './member-commands.js';
 
 import { EtcdctlExit } from './context.js';
 import type { CommandContext } from './context.js';
-import { isUnavailable, unavailableText } from './unavailable.js';
+import { isUnavailable, lacksV2, unavailableText } from './unavailable.js';
 import { noSuchTopic, wantedHelp } from './wanted-help.js';
 
-/** Runs one command line; gives the exit code. Never rejects. */
-export async function runEtcdctl(words: readonly string[], io: Io): Promise<number> {
+/** The end of a command that has found no v2 API, before it has asked for anything. */
+class WithoutV2 extends EtcdctlExit {}
+
+/** Runs one command line, or `withoutV2` where the cluster has no v2 API; gives the exit code. Never rejects. */
+export async function runEtcdctl(
+  words: readonly string[],
+  io: Io,
+  withoutV2?: () => Promise<number>,
+): Promise<number> {
   try {
     return await run(words, io);
   } catch (error) {
+    if (error instanceof WithoutV2 && withoutV2 !== undefined) return withoutV2();
     return report(error, io);
   }
 }
@@ -131,7 +139,8 @@ async function sync(client: EtcdClient, trace: (text: string) => void): Promise<
     await client.sync();
   } catch (error) {
     if (!isUnavailable(error)) return;
-    throw new EtcdctlExit(2, unavailableText(error));
+    const text = unavailableText(error);
+    throw lacksV2(error) ? new WithoutV2(2, text) : new EtcdctlExit(2, text);
   }
   trace(`got endpoints(${client.endpoints.join(',')}) after sync\n`);
   client.addEndpoints(given);

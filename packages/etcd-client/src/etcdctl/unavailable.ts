@@ -7,6 +7,12 @@ export function isUnavailable(error: unknown): error is ClientError {
   return error instanceof ClientError && error.code === 'E_NO_ENDPOINT';
 }
 
+/** Whether one of the endpoints is an etcd without the v2 API. */
+export function lacksV2({ details }: ClientError): boolean {
+  const attempts = (details['attempts'] ?? []) as readonly Attempt[];
+  return attempts.some(({ lacksApi }) => lacksApi === true);
+}
+
 /** What etcdctl says when no endpoint answers: the reasons twice, the second time one a line. */
 export function unavailableText(error: ClientError): string {
   const again = goReasons(error).join('');

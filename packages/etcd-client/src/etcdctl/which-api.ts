@@ -1,4 +1,5 @@
 // Which API a command line of etcdctl is for.
+import type { Io } from '../command-line/io.js';
 import { commands, groups } from './command-table.js';
 import { parseCommandLine } from './flags.js';
 import { commandFlags } from '../etcdctl3/command-table.js';
@@ -20,6 +21,12 @@ export function apiOf(given: readonly string[], variable?: string): Api {
   if (inV2 === 'no' || inV3 === 'no') return inV2 === 'no' && inV3 !== 'no' ? '3' : '2';
   if (variable !== undefined) return variable === '3' ? '3' : '2';
   return inV2 === 'command' && inV3 === 'all' ? '3' : '2';
+}
+
+/** Whether a line means as much in the v3 API, and for the same cluster: that API reads none of these variables. */
+export function servesForV3(words: readonly string[], environment: Io['environment']): boolean {
+  const ofV2 = [environment['ETCDCTL_ENDPOINT'], environment['ETCDCTL_PEERS']];
+  return !ofV2.some(Boolean) && fitV3(words) === 'all';
 }
 
 /** Whether etcdctl answers by itself, with help or its version. */

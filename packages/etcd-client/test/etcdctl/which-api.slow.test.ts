@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { apiOf } from '../../src/etcdctl/which-api.js';
-import { ourEtcd, startServer } from '../support/servers.js';
+import { ourEtcd, ourNewerEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 describe('the API of a command line', () => {
@@ -64,20 +64,14 @@ describe('the API of a command line', () => {
 });
 
 describe('etcdctl', () => {
-  const program = join(import.meta.dirname, '../../bin/etcdctl.js');
   let server: RunningServer;
   beforeAll(async () => {
     server = await startServer(ourEtcd);
   });
   afterAll(() => server.stop());
 
-  /** Exit code, and what was printed where. */
-  function run(line: string, api?: string): readonly [number | null, string, string] {
-    const env = { ETCDCTL_ENDPOINTS: server.clientUrl, ...(api && { ETCDCTL_API: api }) };
-    const words = [program, ...line.split(' ')];
-    const { status, stdout, stderr } = spawnSync(process.execPath, words, { env, input: '' });
-    return [status, stdout.toString(), stderr.toString()];
-  }
+  const run = (line: string, api?: string): Ran =>
+    runWith({ ETCDCTL_ENDPOINTS: server.clientUrl, ...(api && { ETCDCTL_API: api }) }, line);
 
   it('takes commands of both, and finds a key wherever it is', () => {
     expect(run('set /old 1')).toEqual([0, '1\n', '']);
@@ -101,3 +95,43 @@ describe('etcdctl', () => {
     ]);
   });
 });
+
+describe('etcdctl at a server without the v2 API', () => {
+  let server: RunningServer;
+  beforeAll(async () => {
+    server = await startServer(ourNewerEtcd);
+  });
+  afterAll(() => server.stop());
+
+  const run = (line: string): Ran => runWith({ ETCDCTL_ENDPOINTS: server.clientUrl }, line);
+
+  it('takes a command that both have for that of v3', () => {
+    run('put a 1');
+
+    expect(run('get a')).toEqual([0, 'a\n1\n', '']);
+    expect(run('get none')).toEqual([0, '', '']);
+    expect(run('member list')).toEqual([0, expect.stringContaining(', started, m1, '), '']);
+  });
+
+  it('tells what the server lacks where v2 is meant', () => {
+    const url = server.clientUrl;
+
+    const all = [
+      run('ls'),
+      run('get --quorum a'),
+      runWith({ ETCDCTL_ENDPOINTS: url, ETCDCTL_API: '2' }, 'get a'),
+      runWith({ ETCDCTL_ENDPOINTS: url, ETCDCTL_PEERS: url }, 'get a'),
+    ];
+
+    for (const ran of all) expect(ran).toEqual([2, '', expect.stringContaining('no v2 API')]);
+  });
+});
+
+/** Exit code, and what was printed where. */
+type Ran = readonly [number | null, string, string];
+
+function runWith(env: Readonly<Record<string, string>>, line: string): Ran {
+  const words = [join(import.meta.dirname, '../../bin/etcdctl.js'), ...line.split(' ')];
+  const { status, stdout, stderr } = spawnSync(process.execPath, words, { env, input: '' });
+  return [status, stdout.toString(), stderr.toString()];
+}

@@ -11,6 +11,8 @@ import { Connections } from '../../src/request.js';
 export const realEtcd = '/usr/bin/etcd';
 export const realEtcdctl = '/usr/bin/etcdctl';
 export const ourEtcd = join(import.meta.dirname, '../../../../node_modules/.bin/etcd2');
+/** As etcd 3.6, it serves no v2 API. */
+export const ourNewerEtcd = join(ourEtcd, '../etcd');
 
 /** What is missing on this machine, said once. */
 export function installed(...programs: readonly string[]): boolean {
@@ -31,8 +33,15 @@ export type RunningServer = {
 /** Files of a certificate for the server, its key, and the CA of its clients. */
 export type ServerTls = { readonly cert: string; readonly key: string; readonly ca: string };
 
+const membersOfV2 = { method: 'GET', path: '/v2/members' } as const;
+const membersOfV3 = { method: 'POST', path: '/v3/cluster/member/list', body: '{}' } as const;
+
 /** Starts one member named `m1` and resolves when it is healthy. */
-export async function startServer(program: string, tls?: ServerTls): Promise<RunningServer> {
+export async function startServer(
+  program: string,
+  tls?: ServerTls,
+  flags: readonly string[] = [],
+): Promise<RunningServer> {
   const dir = mkdtempSync(join(tmpdir(), 'corral-etcd-'));
   const [client, peer, secure] = await freePorts(3);
   const clientUrl = `http://127.0.0.1:${client ?? 0}`;
@@ -46,7 +55,8 @@ export async function startServer(program: string, tls?: ServerTls): Promise<Run
   // It elects itself, which needs no second.
   words.push('--heartbeat-interval', '10', '--election-timeout', '50');
   if (program === realEtcd) words.push('--enable-v2', '--unsafe-no-fsync');
-  else words.push('--enable-v3');
+  else if (program !== ourNewerEtcd) words.push('--enable-v3');
+  words.push(...flags);
   if (tls !== undefined) {
     words.push('--cert-file', tls.cert, '--key-file', tls.key);
     words.push('--client-cert-auth', '--trusted-ca-file', tls.ca);
@@ -64,10 +74,11 @@ export async function startServer(program: string, tls?: ServerTls): Promise<Run
     const memberId = await poll(
       async () => {
         // A member is healthy a moment before it has published where clients find it.
-        const request = { method: 'GET', path: '/v2/members', timeoutMs: 1_000 } as const;
-        const result = await connections.exchange(clientUrl, request);
+        const request = program === ourNewerEtcd ? membersOfV3 : membersOfV2;
+        const result = await connections.exchange(clientUrl, { ...request, timeoutMs: 1_000 });
         if (!result.ok || !result.answer.body.includes(clientUrl)) return undefined;
-        return /"id":"([0-9a-f]+)"/.exec(result.answer.body)?.[1];
+        const id = /"id":"([0-9a-f]+)"/i.exec(result.answer.body)?.[1];
+        return id !== undefined && request === membersOfV3 ? BigInt(id).toString(16) : id;
       },
       { clock: systemClock, what: `${program} to publish its address`, timeoutMs: 30_000 },
     );
