@@ -59,6 +59,8 @@ export async function* watchResponses(
   const signal = anyOf(work.signal, userSignal);
   const isOver = (): boolean => signal.aborted;
   let startRevision = request.startRevision ?? 0;
+  // A member tells no progress of a watch whose first revision has yet to come: so this one begins with the last one.
+  let lead = startRevision === 0 && request.progressNotify === true ? 1 : 0;
   if (startRevision === 0) {
     const { key, rangeEnd } = request;
     // Not that of a member that lags: old changes would be new.
@@ -69,20 +71,26 @@ export async function* watchResponses(
     startRevision = (now?.header?.revision ?? 0) + 1;
   }
   if (isOver()) return;
-  onBegin?.(startRevision - 1);
+  const first = startRevision;
+  const isWanted = ({ kv }: WatchResponse['events'][number]): boolean =>
+    (kv?.modRevision ?? first) >= first;
+  onBegin?.(first - 1);
   const pauses = backoff({ firstMs: 10, maxMs: 1_000 });
   while (!isOver()) {
     const [endpoint = ''] = caller.endpoints.list();
     // With news of the progress a quiet watch does not fall out of the history.
-    const createRequest = { ...request, startRevision, progressNotify: true };
+    const createRequest = { ...request, startRevision: startRevision - lead, progressNotify: true };
+    lead = 0;
     try {
       for await (const response of listen(caller, endpoint, 'watch', { createRequest }, signal)) {
         pauses.reset();
         if (response.canceled) throw endOf(response, endpoint);
         if (response.created) continue;
         const last = response.events.at(-1)?.kv?.modRevision ?? response.header?.revision ?? 0;
+        const events = response.events.filter(isWanted);
+        const isProgress = response.events.length === 0 && request.progressNotify === true;
         startRevision = Math.max(startRevision, last + 1);
-        if (response.events.length > 0 || request.progressNotify === true) yield response;
+        if (events.length > 0 || isProgress) yield { ...response, events };
       }
     } catch (error) {
       if (isOver()) return;

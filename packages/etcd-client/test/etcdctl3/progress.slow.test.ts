@@ -1,0 +1,25 @@
+// `etcdctl watch --progress-notify` at a store in which nothing happens.
+import { execFileSync, spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { ourNewerEtcd, startServer } from '../support/servers.js';
+
+const program = join(import.meta.dirname, '../../bin/etcdctl.js');
+
+it('a watch tells its progress before anybody writes, and nothing of what was before it', async () => {
+  const often = ['--watch-progress-notify-interval=100ms'];
+  const server = await startServer(ourNewerEtcd, undefined, often);
+  onTestFinished(() => server.stop());
+  const env = { ETCDCTL_ENDPOINTS: server.clientUrl, ETCDCTL_API: '3' };
+  execFileSync(process.execPath, [program, 'put', 'a', 'old'], { env });
+
+  const watch = spawn(process.execPath, [program, 'watch', 'a', '--progress-notify'], { env });
+  onTestFinished(() => void watch.kill('SIGKILL'));
+  let printed = '';
+  watch.stdout.on('data', (piece) => (printed += String(piece)));
+  await expect.poll(() => printed).toContain('progress notify');
+  execFileSync(process.execPath, [program, 'put', 'a', 'new'], { env });
+  await expect.poll(() => printed).toContain('new');
+
+  expect(printed).toMatch(/^(progress notify: 2\n)+PUT\na\nnew\n/);
+});
