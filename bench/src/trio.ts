@@ -161,17 +161,19 @@ export class Trio implements AsyncDisposable {
     member.child = start(side, words, failover && { ETCD_FAILOVER: failover });
   }
 
+  get api(): Api {
+    return this.#options.api ?? 'v2';
+  }
+
   async ready(): Promise<void> {
-    const { api = 'v2' } = this.#options;
-    await Promise.all(this.members.map(({ client }) => serves(client, api)));
+    await Promise.all(this.members.map(({ client }) => serves(client, this.api)));
   }
 
   /** The member that leads. */
   leader(): Promise<Member> {
-    const { api = 'v2' } = this.#options;
     return until(`a leader of ${this.side.name}`, leaderWaitMs, async () => {
       const leads = await Promise.all(
-        this.members.map(({ client }) => isLeader(client, api).catch(() => false)),
+        this.members.map(({ client }) => isLeader(client, this.api).catch(() => false)),
       );
       return this.members[leads.indexOf(true)];
     });

@@ -6,10 +6,16 @@ import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { largeRows } from '../src/rows/large.js';
 import { corralOf } from '../src/trio.js';
+import type { Side } from '../src/trio.js';
 
 const repository = join(import.meta.dirname, '../..');
 const compiler = join(repository, 'node_modules/typescript/bin/tsc');
 const hasH2load = spawnSync('h2load', ['--version']).status === 0;
+const withoutV2: Side = {
+  name: 'other',
+  program: [process.execPath, join(repository, 'packages/kv-raft/bin/etcd.js')],
+  v3Flags: [],
+};
 
 beforeAll(() => {
   const project = join(repository, 'bench/tsconfig.build.json');
@@ -24,7 +30,7 @@ it.runIf(hasH2load)(
     onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 9 }));
 
     const figures = await row!.play({
-      sides: [corralOf('one', repository), corralOf('other', repository)],
+      sides: [corralOf('one', repository), withoutV2],
       folder,
       rounds: 1,
       seconds: 0.1,

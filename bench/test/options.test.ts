@@ -1,6 +1,7 @@
 // The words behind `npm run bench --`.
 import { expect, it } from 'vitest';
 import { readOptions, usageError } from '../src/options.js';
+import { rows } from '../src/rows.js';
 
 const idsOf = (...words: string[]): readonly string[] => {
   const options = readOptions(words);
@@ -27,4 +28,10 @@ it.each([
 
 it('says where to read on', () => {
   expect(usageError(new Error('no'))).toBe('no\nnpm run bench -- --help tells more\n');
+});
+
+it('needs an etcd with the v2 API for no row of v3 but those that list by v2, too', () => {
+  const needV2 = rows.filter(({ id, api }) => id.startsWith('v3-') && api !== 'v3');
+
+  expect(needV2.map(({ id }) => id)).toEqual(['v3-large-lists', 'v3-larger-lists']);
 });

@@ -30,6 +30,7 @@ export const largeRows: readonly Row[] = [
   {
     id: 'v3-large-changes',
     what: 'v3: changes of 500,000 keys with a million revisions',
+    api: 'v3',
     long: true,
     play: playChanges,
   },

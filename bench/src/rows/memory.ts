@@ -4,7 +4,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Store } from '@corral/store';
 import { end, Trio } from '../trio.js';
-import { until } from '../http.js';
+import { putOverJson, until } from '../http.js';
 import { figure } from '../row.js';
 import type { Context, Figure, Row } from '../row.js';
 import { fill, largeFlags } from '../objects.js';
@@ -110,7 +110,9 @@ export async function restarted(trio: Trio): Promise<number> {
   for (const member of trio.members) trio.begin(member);
   const client = trio.members[0]?.client ?? '';
   await until('write after the restart', restartWaitMs, async (ask) => {
-    const { status } = await ask('PUT', `${client}/v2/keys/back`, 'value=1');
+    const { status } = await (trio.api === 'v3'
+      ? putOverJson(client, 'back', '1')
+      : ask('PUT', `${client}/v2/keys/back`, 'value=1'));
     return status < 300 ? true : undefined;
   });
   return performance.now() - begun;
