@@ -1,0 +1,48 @@
+// What the keeper tells of a failure that waits for its request.
+import { ManualClock } from '@corral/kit/testing';
+import { expect, it } from 'vitest';
+import { NextFailures } from '../../../src/keeper/controller/next-failures.js';
+import { MemoryRequests } from '../../support/memory-runtime.js';
+
+const order = { name: 'Put /jobs/*', kind: 'refused', count: 1 } as const;
+const { signal } = new AbortController();
+
+function failuresOf() {
+  const [requests, clock] = [new MemoryRequests(), new ManualClock()];
+  const failures = new NextFailures({ requests, clock, killLeader: () => Promise.resolve() });
+  return { requests, clock, failures };
+}
+
+it('tells who waits as soon as the request has failed', async () => {
+  const { requests, failures } = failuresOf();
+  const { id } = await failures.ask(order);
+  const hit = { request: 'Put /jobs/1', answer: null };
+
+  const looked = failures.look(id, 1_000, signal);
+  requests.end({ hit, problem: null });
+
+  expect(await looked).toEqual({ id, ...order, hit, problem: null, unwatched: 2 });
+});
+
+it('tells that nothing was hit when the time is over', async () => {
+  const { clock, failures } = failuresOf();
+  const { id } = await failures.ask(order);
+
+  const looked = failures.look(id, 1_000, signal);
+  await clock.advance(1_000);
+
+  expect(await looked).toMatchObject({ hit: null, problem: null });
+});
+
+it('forgets a failure that is over for a new one, and never one that waits', async () => {
+  const { failures } = failuresOf();
+  for (let i = 0; i < 1_000; i += 1) await failures.ask(order);
+  await expect(failures.ask(order)).rejects.toThrow('1000 failures wait');
+
+  // That ends the last one alone.
+  await failures.forget();
+  await failures.ask(order);
+
+  expect(await failures.look(1_000, 0, signal)).toBeUndefined();
+  expect(await failures.look(1, 0, signal)).toMatchObject({ problem: null });
+});
