@@ -1,0 +1,51 @@
+package operator
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+)
+
+// Order is the resource of crd.yaml.
+type Order struct {
+	metav1.TypeMeta   `json:",inline"`
+	metav1.ObjectMeta `json:"metadata,omitempty"`
+	Spec              OrderSpec   `json:"spec"`
+	Status            OrderStatus `json:"status"`
+}
+
+type OrderSpec struct {
+	Item string `json:"item"`
+}
+
+type OrderStatus struct {
+	// Invoice names a ConfigMap. The order is done when it has one.
+	Invoice string `json:"invoice,omitempty"`
+}
+
+type OrderList struct {
+	metav1.TypeMeta `json:",inline"`
+	metav1.ListMeta `json:"metadata,omitempty"`
+	Items           []Order `json:"items"`
+}
+
+func (order *Order) DeepCopyObject() runtime.Object {
+	twin := *order
+	order.ObjectMeta.DeepCopyInto(&twin.ObjectMeta)
+	return &twin
+}
+
+func (list *OrderList) DeepCopyObject() runtime.Object {
+	twin := &OrderList{TypeMeta: list.TypeMeta, ListMeta: *list.ListMeta.DeepCopy()}
+	for _, order := range list.Items {
+		twin.Items = append(twin.Items, *order.DeepCopyObject().(*Order))
+	}
+	return twin
+}
+
+// AddToScheme makes orders known to clients.
+func AddToScheme(scheme *runtime.Scheme) {
+	version := schema.GroupVersion{Group: "shop.example.com", Version: "v1"}
+	scheme.AddKnownTypes(version, &Order{}, &OrderList{})
+	metav1.AddToGroupVersion(scheme, version)
+}
