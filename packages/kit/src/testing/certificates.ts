@@ -23,6 +23,8 @@ export type Wanted = {
   /** extendedKeyUsage. */
   readonly usage?: string;
   readonly days?: number;
+  /** Its organizations, which Kubernetes takes for the groups of a user. */
+  readonly groups?: readonly string[];
   /** What it is signed with; default SHA-256. */
   readonly digest?: 'sha1';
 };
@@ -41,7 +43,7 @@ export function makeAuthority(folder: string, name = 'ca', digest = 'sha256'): A
     cert,
     key,
     issue(leaf, wanted = {}) {
-      const { san = 'IP:127.0.0.1,DNS:localhost', usage, days = 2, digest } = wanted;
+      const { san = 'IP:127.0.0.1,DNS:localhost', usage, days = 2, digest, groups = [] } = wanted;
       const files = { cert: path(`${leaf}.crt`), key: path(`${leaf}.key`) };
       const question = JSON.stringify(wanted);
       if (issued.get(leaf) === question) return files;
@@ -51,7 +53,7 @@ export function makeAuthority(folder: string, name = 'ca', digest = 'sha256'): A
         `extendedKeyUsage=${usage ?? 'serverAuth,clientAuth'}`,
       ];
       const request = path(`${leaf}.csr`);
-      const subject = ['-subj', `/CN=${leaf}`];
+      const subject = ['-subj', [`/CN=${leaf}`, ...groups.map((one) => `/O=${one}`)].join('')];
       openssl(['req', ...keys, ...subject, ...extensions, '-keyout', files.key, '-out', request]);
       openssl([
         'x509',

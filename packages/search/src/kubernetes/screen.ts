@@ -1,7 +1,9 @@
 // Tells requests of a test from those of its operator where both use one client, as they do with envtest. Nothing on
-// the wire tells them apart, but an experiment does: an operator logs a refusal, and a test fails with it.
+// the wire tells them apart, but an experiment does: an operator logs a refusal and tries again, and a test fails
+// with it, or ignores it while it cleans up.
 import type { Failure } from '@corral/witness';
 import { unavailable } from '@corral/witness/kubernetes';
+import { sentAgain } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import { idOf } from '../runs/failure-id.js';
 import type { Screen } from '../runs/protocol.js';
@@ -9,6 +11,9 @@ import type { Screen } from '../runs/protocol.js';
 /** As zap, klog, logr, slog and Python's logging begin a line, also behind the place that `t.Log` adds. */
 const logLine =
   /^\s*(\S+\.go:\d+: )?(\[?\d{4}[-/]\d\d[-/]\d\d|[IWEF]\d{4} |\{"|time=|"(level|msg|ts|logger)"=|\[?(ERROR|WARN|INFO|DEBUG)|\d\.\d+e\+\d+\s)/;
+
+/** How clients word a refusal, and an answer that was lost. */
+const injected = [unavailable.message, 'INTERNAL_ERROR; received from peer', 'socket hang up'];
 
 /** `shared` are the names of the requests that need it. */
 export function screenOf(shared: ReadonlySet<string>): Screen {
@@ -19,19 +24,39 @@ export function screenOf(shared: ReadonlySet<string>): Screen {
     const experiment = experiments.get(idOf(refusal)) ?? run(refusal);
     experiments.set(idOf(refusal), experiment);
     let unused: Attempt | undefined = await experiment;
-    if (hasFailedWithIt(unused)) return undefined;
-    // It is the first run of that failure as well.
-    return (next) => {
+    if (showsTest(unused)) return undefined;
+    return async (next) => {
+      // The experiment is the first run of the refusal as well.
       const first = next !== undefined && idOf(next) === idOf(refusal) ? unused : undefined;
-      if (first === undefined) return run(next);
-      unused = undefined;
-      return Promise.resolve(first);
+      if (first !== undefined) unused = undefined;
+      const attempt = first ?? (await run(next));
+      // Both send requests of the same names, and their order may change.
+      return hasFailedWithIt(attempt) ? withoutHits(attempt) : attempt;
     };
   };
 }
 
-function hasFailedWithIt({ code, output }: Attempt): boolean {
-  const isOfTest = (text: string): boolean =>
-    text.includes(unavailable.message) && !logLine.test(text);
-  return code !== 0 && output.some(({ text }) => isOfTest(text));
+function showsTest(refused: Attempt): boolean {
+  const { code, seen } = refused;
+  const hit = seen.find(({ failure }) => failure !== undefined);
+  if (hit === undefined) return false;
+  if (code !== 0) return hasFailedWithIt(refused);
+  return errorsIn(refused).length === 0 && sentAgain(hit, seen) === undefined;
+}
+
+function hasFailedWithIt(attempt: Attempt): boolean {
+  return attempt.code !== 0 && errorsIn(attempt).some((line) => !logLine.test(line));
+}
+
+function errorsIn({ output }: Attempt): readonly string[] {
+  const lines = output.map(({ text }) => text);
+  return lines.filter((line) => injected.some((error) => line.includes(error)));
+}
+
+function withoutHits(attempt: Attempt): Attempt {
+  const problem = 'the test itself sent that request';
+  const seen = attempt.seen.map(({ failure, ...rest }) =>
+    failure === undefined ? rest : { ...rest, problem },
+  );
+  return { ...attempt, seen };
 }

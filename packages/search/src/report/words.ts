@@ -26,8 +26,7 @@ export const shortWords: Readonly<Record<FailureKind, string>> = {
   restarted: 'server away',
 };
 
-export const ofTestSaid =
-  'not tried, since your test failed with their error, and so seems to send them';
+export const ofTestSaid = 'not tried, since your test seems to send them itself';
 
 export function dialectOf(run: Attempt | undefined): Dialect {
   return run?.protocol === 'kubernetes' ? kubernetesDialect : etcdDialect;

@@ -1,0 +1,64 @@
+// What stays of one run of tests for the next one: no object, no kind, and no program.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { corralIn, newFolder, processesIn, root } from '../kubernetes/command.js';
+import { programsHere } from '../kubernetes/programs-here.js';
+
+const isHere = programsHere({ hasControllers: true }) !== undefined;
+
+/** Each creation fails where the last run has left its object. */
+const script = `
+import { readFileSync } from 'node:fs';
+import { KubernetesApi } from '${root}/packages/kubernetes/dist/control-plane/api.js';
+const { clusters: [{ cluster }], users: [{ user }] } = JSON.parse(readFileSync(process.env.KUBECONFIG));
+const api = new KubernetesApi({ url: cluster.server, ca: atob(cluster['certificate-authority-data']), ...user });
+await api.ask('POST', '/api/v1/namespaces', { metadata: { name: 'shop', finalizers: ['example.com/never'] } });
+await api.ask('DELETE', '/apis/rbac.authorization.k8s.io/v1/clusterroles/view');
+await api.ask('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+  metadata: { name: 'teas.example.com' },
+  spec: { group: 'example.com', scope: 'Cluster', names: { plural: 'teas', kind: 'Tea' },
+    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }] },
+});
+const [labels, deployments] = [{ app: 'web' }, '/apis/apps/v1/namespaces/default/deployments'];
+const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'none' }] } };
+const { items } = await api.ask('GET', '/api/v1/pods');
+await api.ask('POST', deployments, { metadata: { name: 'web' }, spec: { replicas: 2, selector: { matchLabels: labels }, template } });
+await api.follow(deployments, ({ object }) => {
+  if (object.status.availableReplicas !== 2) return;
+  console.log(items.length, 'pods before, 2 now');
+  process.exit();
+}, new AbortController());
+`;
+
+it.runIf(isHere)(
+  'pods run with --controllers, and each repeat begins as the first run',
+  async () => {
+    const folder = newFolder();
+    writeFileSync(join(folder, 'test.mjs'), script);
+    const words = ['run', '--kubernetes', '--controllers', '--central', '1', '--repeat', '2'];
+
+    const { code, stdout, stderr } = await corralIn(folder, [...words, '--', 'node', 'test.mjs']);
+
+    expect(stdout, stderr).toBe('0 pods before, 2 now\n'.repeat(2));
+    expect(code).toBe(0);
+    await expect.poll(() => processesIn(folder)).toEqual([]);
+  },
+);
+
+it.runIf(isHere)('programs that envtest has left behind end with the run', async () => {
+  const folder = newFolder();
+  const envtest = ['node', join(root, 'e2e/kubernetes/envtest.js'), 'leave'];
+
+  const { code } = await corralIn(folder, [
+    'run',
+    '--kubernetes',
+    '--central',
+    '1',
+    '--',
+    ...envtest,
+  ]);
+
+  expect(code).toBe(0);
+  await expect.poll(() => processesIn(folder)).toEqual([]);
+});

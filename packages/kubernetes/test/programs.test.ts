@@ -1,0 +1,57 @@
+// Where the programs of Kubernetes are found, and how envtest's flags are read.
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { valueOf, without } from '../src/envtest/flags.js';
+import { findPrograms } from '../src/index.js';
+
+const top = mkdtempSync(join(tmpdir(), 'corral-kubernetes-'));
+afterAll(() => rmSync(top, { recursive: true }));
+
+function serverIn(name: string): string {
+  mkdirSync(join(top, name));
+  writeFileSync(join(top, name, 'kube-apiserver'), '', { mode: 0o755 });
+  return join(top, name, 'kube-apiserver');
+}
+
+const [named, asset, onPath] = ['named', 'assets', 'path'].map(serverIn) as [
+  string,
+  string,
+  string,
+];
+const PATH = join(top, 'path');
+const KUBEBUILDER_ASSETS = join(top, 'assets');
+const alone = { hasControllers: false };
+
+it.each([
+  [{ TEST_ASSET_KUBE_APISERVER: named, KUBEBUILDER_ASSETS, PATH }, named],
+  [{ KUBEBUILDER_ASSETS, PATH }, asset],
+  [{ KUBEBUILDER_ASSETS: top, PATH }, onPath],
+])('looks where envtest does, then on PATH', (environment, found) => {
+  expect(findPrograms(environment, alone).apiServer).toBe(found);
+});
+
+it('says which program is missing, and how to get it', () => {
+  expect(() => findPrograms({ PATH }, { hasControllers: true })).toThrow(
+    expect.objectContaining({
+      code: 'E_PROGRAM_MISSING',
+      message: 'there is no kube-controller-manager in KUBEBUILDER_ASSETS or on PATH',
+      remedies: [expect.stringContaining('kubernetes-server')],
+    }),
+  );
+  expect(() => findPrograms({ TEST_ASSET_KUBE_APISERVER: '/none', PATH }, alone)).toThrow(
+    'TEST_ASSET_KUBE_APISERVER names /none, which is no program',
+  );
+});
+
+it('reads and removes flags in both forms', () => {
+  const words = ['--port=1', '--dir', '/a=b', '--port', '2', '--ports=3', '--quiet'];
+
+  expect(['port', 'dir', 'none'].map((name) => valueOf(words, name))).toEqual([
+    '2',
+    '/a=b',
+    undefined,
+  ]);
+  expect(without(words, ['port', 'dir'])).toEqual(['--ports=3', '--quiet']);
+});

@@ -1,0 +1,154 @@
+// Who is the operator of a run, and which of its requests are worth a failure.
+import { describe, expect, it } from 'vitest';
+import { learn } from '../../src/index.js';
+import { casesOf, rolesOf } from '../../src/kubernetes/index.js';
+import type { KubernetesSeen } from '../../src/kubernetes/index.js';
+import { keysOf, phraseOf, readRequest, sortOf } from '../../src/kubernetes/names/requests.js';
+
+/** Each line is `PROGRAM/AGENT METHOD PATH`; programs whose name ends in `.test` are test runners. */
+function run(text: string): readonly KubernetesSeen[] {
+  const lines = text.trim().split('\n');
+  return lines.map((line, at) => {
+    const [name = '', method = '', path = ''] = line.trim().split(' ');
+    const [program = '', agent = ''] = name.split('/');
+    const asked = readRequest(method, `/api/v1/namespaces/default/${path}`)!;
+    const { verb, resource, subresource = '' } = asked;
+    const [{ parts }, sort, keys] = [phraseOf(asked), sortOf(asked), keysOf(asked)];
+    return {
+      at,
+      text: parts.join(''),
+      name: parts.join(''),
+      count: 1,
+      parts,
+      sort,
+      keys,
+      answer: 'taken',
+      wrote: sort === 'write' ? keys : [],
+      client: name,
+      caller: { name, program, agent, isTest: program.endsWith('.test') },
+      verb,
+      resource,
+      class: `${verb} ${resource}/${subresource}`,
+      isOfOne: asked.name !== undefined,
+      isConditional: verb === 'update',
+    };
+  });
+}
+
+function casesIn(...runs: readonly (readonly KubernetesSeen[])[]) {
+  const { cases, similar, shared } = casesOf(
+    runs,
+    learn(runs),
+    rolesOf(runs.flat(), { usesDirect: false }),
+  );
+  const idsOf = (some: typeof cases): readonly string[] =>
+    some.map(({ name, count, kind }) => `${name}#${count}=${kind}`);
+  return { cases: idsOf(cases), similar: idsOf(similar), shared: [...shared] };
+}
+
+describe('the operator', () => {
+  const inTest = 'a.test/manager GET pods?watch=1\na.test/manager PUT pods/a';
+
+  it.each<[string, string, Partial<Parameters<typeof rolesOf>[1]>, string[], string[]]>([
+    [
+      'is a process that watches, with all its clients',
+      'op/cache GET pods?watch=1\nop/writer PUT pods/a\na.test/go PUT pods/a',
+      {},
+      ['op/cache', 'op/writer'],
+      [],
+    ],
+    [
+      'is no kubectl that waits',
+      'sh/kubectl GET pods?watch=1\nop/go GET pods?watch=1',
+      {},
+      ['op/go'],
+      [],
+    ],
+    [
+      'has another user agent than the test in its process',
+      `${inTest}\na.test/own POST pods`,
+      {},
+      ['a.test/manager'],
+      [],
+    ],
+    [
+      'shares its client with the test that writes by no other',
+      `${inTest}\na.test/election PUT events/a`,
+      {},
+      ['a.test/manager'],
+      ['a.test/manager'],
+    ],
+    [
+      'has its client for itself where the test asks directly',
+      inTest,
+      { usesDirect: true },
+      ['a.test/manager'],
+      [],
+    ],
+    ['is none in tests that call Reconcile by themselves', 'a.test/go PUT pods/a', {}, [], []],
+    [
+      'is whom the user names',
+      'op/go GET pods?watch=1\ncron/go PUT pods/a',
+      { word: 'cron' },
+      ['cron/go'],
+      [],
+    ],
+  ])('%s', (_, text, hints, operators, shared) => {
+    expect(rolesOf(run(text), { usesDirect: false, ...hints })).toMatchObject({
+      operators,
+      shared,
+    });
+  });
+});
+
+it('fails the first and the last request of a class, of the operator alone', () => {
+  const { cases, similar } = casesIn(
+    run(`
+      a.test/go PUT pods/a
+      op/go GET pods?watch=1
+      op/go PUT pods/a
+      op/go PUT pods/a
+      op/go POST events
+      op/go PUT pods/a
+      a.test/go DELETE pods/a`),
+  );
+
+  expect(cases).toEqual([
+    'update pod a#1=answer-lost',
+    'update pod a#3=answer-lost',
+    'update pod a#1=conflict',
+    'update pod a#3=conflict',
+    'update pod a#1=stale-cache',
+    'update pod a#3=stale-cache',
+    'update pod a#1=refused',
+    'update pod a#3=refused',
+    'update pod a#3=throttled',
+    'update pod a#3=restarted',
+    'update pod a#3=overtaken',
+  ]);
+  expect(similar).toContain('update pod a#2=conflict');
+});
+
+it('fails only what came in each run, with a star for names that were generated', () => {
+  const runOf = (name: string, more = ''): readonly KubernetesSeen[] =>
+    run(`op/go GET secrets?watch=1\nop/go PUT pods/web-${name}${more}`);
+
+  const { cases } = casesIn(runOf('x7k2'), runOf('bq9z', '\nop/go PUT pods/web-bq9z'));
+
+  expect(cases.filter((one) => one.endsWith('answer-lost'))).toEqual([
+    'update pod web-*#1=answer-lost',
+  ]);
+});
+
+it('spares the set-up and the polling of a test that shares its client, and takes no server from it', () => {
+  const { cases, shared } = casesIn(
+    run(`
+      a.test/go POST secrets
+      a.test/go GET pods?watch=1
+      a.test/go GET pods/a
+      a.test/go POST pods`),
+  );
+
+  expect(cases.join()).not.toMatch(/secret|get pod|restarted/);
+  expect(shared).toContain('create pod in default');
+});
