@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { start } from './backups.js';
+import { connect, eventually } from './kubernetes.js';
+
+// Requests of the test itself never fail there.
+const kube = connect({ kubeconfig: process.env.CORRAL_DIRECT_KUBECONFIG });
+const orders = kube.resource('v1', 'ConfigMap');
+const jobs = kube.resource('batch/v1', 'Job');
+
+test('an order starts one job', async (t) => {
+  const controller = connect();
+  t.after(() => controller.close());
+  await start(controller);
+
+  const metadata = { name: 'nightly', labels: { backup: 'true' } };
+  await orders.create({ metadata, data: { database: 'shop' } });
+
+  await eventually(async () => assert.equal((await orders.get('nightly')).data.phase, 'Running'));
+  assert.equal((await jobs.list()).items.length, 1);
+});

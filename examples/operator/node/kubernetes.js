@@ -1,0 +1,227 @@
+// What a controller needs of client-go, in small: a client, an informer and a work queue.
+// It reads a kubeconfig that is JSON, with a token, as Corral writes it.
+import { readFileSync } from 'node:fs';
+import { Agent, request } from 'node:https';
+import { basename } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** `close()` ends its requests, and the informers and queues that were made with it. */
+export function connect({
+  kubeconfig = process.env.KUBECONFIG,
+  userAgent = basename(process.argv[1]),
+} = {}) {
+  const { clusters, users } = JSON.parse(readFileSync(kubeconfig, 'utf8'));
+  const { server, 'certificate-authority-data': ca } = clusters[0].cluster;
+  const agent = new Agent({ keepAlive: true, ca: Buffer.from(ca, 'base64') });
+  const closing = new AbortController();
+  const { signal } = closing;
+
+  function send(method, path, body) {
+    signal.throwIfAborted();
+    const headers = {
+      authorization: `Bearer ${users[0].user.token}`,
+      'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
+      'user-agent': userAgent,
+    };
+    return new Promise((resolve, reject) => {
+      request(server + path, { method, headers, agent }, resolve)
+        .on('error', reject)
+        .end(JSON.stringify(body));
+    });
+  }
+
+  /** As client-go does, it sends a request again where the server says when. */
+  async function open(method, path, body) {
+    for (let attempt = 1; ; attempt += 1) {
+      const response = await send(method, path, body);
+      const { statusCode: code, headers } = response;
+      if (code < 300) return response;
+      const said = await text(response);
+      if (headers['retry-after'] === undefined || attempt > 10) {
+        const isStatus = headers['content-type']?.startsWith('application/json');
+        throw errorOf({ code, message: isStatus ? JSON.parse(said).message : said });
+      }
+      await sleep(headers['retry-after'] * 1000, undefined, { signal });
+    }
+  }
+
+  return {
+    signal,
+    /** `namespace` is null for a kind that has none. */
+    resource: (apiVersion, kind, namespace = 'default') =>
+      resource({ open, signal }, { apiVersion, kind, namespace }),
+    close() {
+      closing.abort();
+      agent.destroy();
+    },
+  };
+}
+
+function resource({ open, signal }, { apiVersion, kind, namespace }) {
+  const group = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`;
+  const scope = namespace === null ? '' : `/namespaces/${namespace}`;
+  const all = `${group}${scope}/${kind.toLowerCase()}s`;
+  const ask = async (...words) => JSON.parse(await text(await open(...words)));
+  const whole = (object) => ({ apiVersion, kind, ...object });
+  return {
+    signal,
+    get: (name) => ask('GET', `${all}/${name}`),
+    list: (query) => ask('GET', query ? `${all}?${new URLSearchParams(query)}` : all),
+    create: (object) => ask('POST', all, whole(object)),
+    update: (object) => ask('PUT', `${all}/${object.metadata.name}`, whole(object)),
+    updateStatus: (object) => ask('PUT', `${all}/${object.metadata.name}/status`, whole(object)),
+    patch: (name, changes) => ask('PATCH', `${all}/${name}`, changes),
+    delete: (name) => ask('DELETE', `${all}/${name}`),
+    /** The events behind `query.resourceVersion`, until the server ends them. */
+    async *watch(query) {
+      const response = await open('GET', `${all}?watch=true&${new URLSearchParams(query)}`);
+      let rest = '';
+      for await (const chunk of response.setEncoding('utf8')) {
+        const lines = (rest + chunk).split('\n');
+        rest = lines.pop();
+        for (const event of lines.map((line) => JSON.parse(line))) {
+          if (event.type === 'ERROR') throw errorOf(event.object);
+          yield event;
+        }
+      }
+    },
+  };
+}
+
+function errorOf({ code, message }) {
+  return Object.assign(new Error(`${code} ${message}`), { code });
+}
+
+/** For `catch`: 404 is NotFound, 409 is AlreadyExists or Conflict. */
+export function ignore(code) {
+  return (error) => {
+    if (error.code !== code) throw error;
+  };
+}
+
+/**
+ * Keeps a cache of `objects`, and gives it when it is filled. `changed(object, old)` hears of new
+ * and changed ones. `deleted(object)` gets `{ finalStateUnknown: object }` where only a new list
+ * showed that one is gone.
+ */
+export function inform(objects, { query = {}, changed = () => {}, deleted = () => {} } = {}) {
+  const known = new Map();
+  const cache = {
+    get: (name) => structuredClone(known.get(name)),
+    list: () => structuredClone([...known.values()]),
+  };
+  let resourceVersion;
+
+  function keep(object) {
+    const old = known.get(object.metadata.name);
+    known.set(object.metadata.name, object);
+    changed(object, old);
+  }
+
+  async function list() {
+    const { items, metadata } = await objects.list(query);
+    for (const [name, old] of known) {
+      if (items.some((item) => item.metadata.name === name)) continue;
+      known.delete(name);
+      deleted({ finalStateUnknown: old });
+    }
+    items.forEach(keep);
+    resourceVersion = metadata.resourceVersion;
+  }
+
+  async function watch() {
+    for await (const { type, object } of objects.watch({ ...query, resourceVersion })) {
+      resourceVersion = object.metadata.resourceVersion;
+      if (type === 'DELETED') {
+        known.delete(object.metadata.name);
+        deleted(object);
+      } else keep(object);
+    }
+  }
+
+  async function follow(filled) {
+    for (let failures = 0; !objects.signal.aborted;) {
+      try {
+        if (resourceVersion === undefined) await list();
+        filled(cache);
+        await watch();
+        failures = 0;
+      } catch (error) {
+        // The server no longer has the events since then.
+        if (error.code === 410) resourceVersion = undefined;
+        await sleep(backoffMs(failures++), undefined, { ref: !objects.signal.aborted });
+      }
+    }
+  }
+
+  return new Promise((resolve) => void follow(resolve));
+}
+
+/**
+ * Names that wait for `reconcile(name)`, each of them once. From `run(reconcile)` on, one after the
+ * other has its turn. It gets another after an error, or where the result has `requeueAfterMs`.
+ */
+export function workQueue({ signal }) {
+  const waiting = new Set();
+  const failures = new Map();
+  const later = new Map();
+  let wake = () => {};
+
+  function add(name) {
+    waiting.add(name);
+    wake();
+  }
+
+  /** Of two times for one name, the earlier one counts. */
+  function addAfter(name, ms) {
+    const at = performance.now() + ms;
+    if (later.get(name)?.at <= at) return;
+    clearTimeout(later.get(name)?.timer);
+    const timer = setTimeout(() => {
+      later.delete(name);
+      add(name);
+    }, ms);
+    later.set(name, { at, timer: timer.unref() });
+  }
+
+  async function turn(name, reconcile) {
+    try {
+      const result = await reconcile(name);
+      failures.delete(name);
+      if (result?.requeueAfterMs !== undefined) addAfter(name, result.requeueAfterMs);
+    } catch (error) {
+      if (!signal.aborted) console.error(`reconcile ${name}: ${error.message}`);
+      const count = failures.get(name) ?? 0;
+      failures.set(name, count + 1);
+      addAfter(name, backoffMs(count));
+    }
+  }
+
+  async function work(reconcile) {
+    while (!signal.aborted) {
+      const [name] = waiting;
+      if (waiting.delete(name)) await turn(name, reconcile);
+      else await new Promise((resolve) => (wake = resolve));
+    }
+  }
+
+  return { add, run: (reconcile) => void work(reconcile) };
+}
+
+function backoffMs(failures) {
+  return Math.min(5 * 2 ** failures, 1000);
+}
+
+/** For tests: the result of `check` as soon as it throws no more, or its error after 6 s. */
+export async function eventually(check) {
+  const end = performance.now() + 6000;
+  for (;;) {
+    try {
+      return await check();
+    } catch (error) {
+      if (performance.now() > end) throw error;
+      await sleep(50);
+    }
+  }
+}
