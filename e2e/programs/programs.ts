@@ -5,14 +5,13 @@ export type Program = {
   /** Its folder. */
   readonly name: string;
   readonly mistake: string;
-  readonly thread: string;
   /** A word in the command lines of its own processes, which may die. */
   readonly kill?: string;
 };
 
 const github = 'https://github.com';
 
-export const programs: readonly Program[] = [
+export const programs: readonly (Program & { readonly thread: string })[] = [
   {
     name: 'invoices',
     mistake: 'takes what its first attempt did for the work of another',
