@@ -1,0 +1,21 @@
+// Each config map with the label `member` has a service account as long as it is there:
+// node accounts.js
+import { connect, ignore, inform, workQueue } from './kubernetes.js';
+
+const kube = connect();
+const members = kube.resource('v1', 'ConfigMap');
+const accounts = kube.resource('v1', 'ServiceAccount');
+const queue = workQueue(kube);
+
+function enqueue(object) {
+  queue.add((object.finalStateUnknown ?? object).metadata.name);
+}
+
+const interest = { query: { labelSelector: 'member' }, changed: enqueue, deleted: enqueue };
+await inform(members, interest);
+
+queue.run(async (name) => {
+  const member = await members.get(name).catch(ignore(404));
+  if (member === undefined) await accounts.delete(name).catch(ignore(404));
+  else await accounts.create({ metadata: { name, labels: { member: name } } }).catch(ignore(409));
+});

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import test from 'node:test';
+import { connect, eventually } from './kubernetes.js';
+
+// Test and controller have the same kubeconfig and the same User-Agent. Their processes differ.
+const kube = connect({ userAgent: 'accounts.js' });
+const members = kube.resource('v1', 'ConfigMap');
+const accounts = kube.resource('v1', 'ServiceAccount');
+
+/** Starts it again when it dies, as a kubelet does. Gives what stops it. */
+function keepRunning(file) {
+  let child;
+  const start = () => (child = spawn('node', [file], { stdio: 'inherit' }).on('exit', start));
+  start();
+  return () => child.off('exit', start).kill();
+}
+
+test('an account comes and goes with its member', async (t) => {
+  t.after(keepRunning('accounts.js'));
+
+  await members.create({ metadata: { name: 'ann', labels: { member: 'true' } } });
+  await eventually(() => accounts.get('ann'));
+  await members.delete('ann');
+
+  await eventually(() => assert.rejects(accounts.get('ann'), { code: 404 }));
+});

@@ -1,0 +1,34 @@
+// Each config map with the label `database` gets a password. A finalizer keeps it until that is gone.
+import { randomUUID } from 'node:crypto';
+import { ignore, inform, workQueue } from './kubernetes.js';
+
+const finalizer = 'example.com/password';
+
+export async function start(kube) {
+  const databases = kube.resource('v1', 'ConfigMap');
+  const secrets = kube.resource('v1', 'Secret');
+  const queue = workQueue(kube);
+  const cache = await inform(databases, {
+    query: { labelSelector: 'database' },
+    changed: ({ metadata }) => queue.add(metadata.name),
+  });
+
+  queue.run(async (name) => {
+    const database = cache.get(name);
+    if (database === undefined) return;
+    const { deletionTimestamp, finalizers = [] } = database.metadata;
+    if (deletionTimestamp === undefined) {
+      if (!finalizers.includes(finalizer)) {
+        database.metadata.finalizers = [...finalizers, finalizer];
+        await databases.update(database);
+        return;
+      }
+      const stringData = { password: randomUUID() };
+      await secrets.create({ metadata: { name }, stringData }).catch(ignore(409));
+    } else if (finalizers.includes(finalizer)) {
+      await secrets.delete(name);
+      database.metadata.finalizers = finalizers.filter((one) => one !== finalizer);
+      await databases.update(database);
+    }
+  });
+}

@@ -1,0 +1,18 @@
+// Mistakes of controllers of Kubernetes, of the kinds that Sieve and Acto report. Each has a folder with the controller,
+// its test, `mended.diff`, which mends that mistake alone, and a link to the client of examples/operator/node.
+import type { Program } from '../programs/programs.js';
+
+export const operators: readonly Program[] = [
+  { name: 'runners', mistake: 'creates a second pod when it does not know of the first' },
+  { name: 'reloader', mistake: 'writes what it has read before, without its resourceVersion' },
+  { name: 'ports', mistake: 'asks its cache which ports it has given away' },
+  { name: 'databases', mistake: 'keeps its finalizer when what it wants to delete is gone' },
+  { name: 'websites', mistake: 'leaves a conflict of the status to an event that it filters out' },
+  {
+    name: 'accounts',
+    mistake: 'cleans up only after deletions that it has seen',
+    kill: 'accounts.js',
+  },
+  { name: 'addresses', mistake: 'overlooks a deletion that only a new list shows' },
+  { name: 'copies', mistake: 'watches again after an error, but not after a clean end' },
+];
