@@ -59,7 +59,7 @@ for (const user of [admin, admin, ann, undefined]) {
 const inCluster = await keysOf(process.env.CORRAL_URL);
 const codes = [];
 for (const program of process.argv[2] === 'leave' ? [] : [server, etcd]) {
-  process.kill(-program.pid, 'SIGTERM');
+  process.kill(-Number(program.pid), 'SIGTERM');
   codes.push((await once(program, 'exit'))[0]);
 }
 const isInCluster = inCluster.some((key) => key.endsWith('/configmaps/kube-system/a'));

@@ -1,5 +1,4 @@
 // Whole searches with played commands: the verdict promises no more than the runs have shown.
-import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,12 +24,12 @@ async function searchWith(
 ): Promise<Findings> {
   const off = new AbortController();
   let runs = 0;
-  const run = async (options: RunOptions) => {
-    const { failure, signal = off.signal } = options;
+  const run = (options: RunOptions) => {
+    const { failure } = options;
     const code = command(options, (runs += 1));
-    if (code === 'cut') await Promise.all([once(signal, 'abort'), Promise.resolve(off.abort())]);
+    if (code === 'cut') off.abort();
     const trace = failure === undefined ? 'Put a' : `${failure.name} !${failure.kind}\nGet z`;
-    return runOf(trace, { failure, code: code === 'cut' ? 143 : code });
+    return Promise.resolve(runOf(trace, { failure, code: code === 'cut' ? 143 : code }));
   };
   const chosen = { cases: [], similar: [], races: [], ...choice };
   return searchWhole({
@@ -171,7 +170,10 @@ describe('a command that fails by itself', () => {
 
 it('gives each run the limit that was asked for, but the first one, which may compile', async () => {
   const limits: unknown[] = [];
-  const command: Command = ({ limitMs }) => limits.push(limitMs) * 0;
+  const command: Command = ({ limitMs }) => {
+    limits.push(limitMs);
+    return 0;
+  };
 
   await searchWith(command, { cases: [a] }, { limitMs: 45_000 });
 

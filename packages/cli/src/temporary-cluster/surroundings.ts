@@ -6,6 +6,6 @@ export interface Surroundings {
   /** In place of those of the members. */
   readonly urls?: readonly string[];
   /** Before the next run: all is as after the start. */
-  reset(): Promise<void>;
+  reset(): Promise<unknown>;
   close(): Promise<void>;
 }

@@ -50,7 +50,10 @@ export function nextRequestsAt(witness: FailsNext): Pick<NextRequests, 'fail' | 
     requests: {
       watch: () => Promise.resolve(),
       failNext: (order) => waiting.ask(witness, order),
-      forget: () => Promise.resolve(waiting.forget()),
+      forget() {
+        waiting.forget();
+        return Promise.resolve();
+      },
       unwatched: () => Promise.resolve(0),
     },
   });

@@ -56,7 +56,7 @@ const failureWords: Readonly<Record<FailureKind<'kubernetes'>, FailureWords>> = 
 };
 
 export const kubernetesDialect: Dialect = {
-  server: 'API server',
+  server: 'Server',
   ofTest:
     'If your test itself sent this request, let it use CORRAL_DIRECT_KUBECONFIG, or a user agent of its own.',
   hasTestLibrary: false,

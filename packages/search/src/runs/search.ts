@@ -55,7 +55,7 @@ const marks = { survived: '✓', broken: '✗', unclear: '?', missed: '-' };
 
 /** In their order, until the time is over or somebody calls it off: that ends the runs under way, too. */
 export async function search(stages: readonly Stage[], work: Work): Promise<Searched> {
-  const { end, say, spares, screen = (_, run) => Promise.resolve(run) } = work;
+  const { end, say, spares, screen } = work;
   const timeIsUp = new AbortController();
   const signal = AbortSignal.any([work.signal, timeIsUp.signal]);
   const leftMs = Math.min(Math.max(0, end - systemClock.now()), timerMsMax);
@@ -70,7 +70,7 @@ export async function search(stages: readonly Stage[], work: Work): Promise<Sear
       stage.run({ failure, vocabulary, spares, limitMs, signal });
     for (let next = waiting.shift(); next !== undefined && !isOver(); next = waiting.shift()) {
       try {
-        const screened = await screen(next, run);
+        const screened = screen === undefined ? run : await screen(next, run);
         if (isOver()) return;
         if (screened === undefined) {
           ofTest.push(next);

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Duplex, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import type { TLSSocket } from 'node:tls';
+import { TLSSocket } from 'node:tls';
 import { issueCertificates } from '@corral/kit';
 import type { Certificate } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
@@ -56,7 +56,10 @@ beforeEach(async () => {
   [heard, watches] = [[], []];
   const tls = { ...ours.server, ca: ours.authority, requestCert: true, rejectUnauthorized: false };
   server = createServer(tls, ({ method, url: target = '', headers, socket }, response) => {
-    const by = (socket as TLSSocket).authorized ? headers['x-remote-user'] : headers.authorization;
+    const by =
+      socket instanceof TLSSocket && socket.authorized
+        ? headers['x-remote-user']
+        : headers.authorization;
     heard.push(
       `${method} ${target.replace(pods, 'pods')} by ${String(by ?? headers['x-remote-user'] ?? 'nobody')}`,
     );

@@ -88,8 +88,7 @@ async function surroundingsFor(
     await cluster.requests.watch();
     if (flags.tls === true)
       return (await import('../../temporary-cluster/tls.js')).openTlsProxy(cluster);
-    const reset = async (): Promise<void> => void (await cluster.reset());
-    return { variables: {}, reset, close: () => Promise.resolve() };
+    return { variables: {}, reset: () => cluster.reset(), close: () => Promise.resolve() };
   };
 }
 

@@ -141,7 +141,10 @@ export class Exchange {
       const [told, verdict] = run.tell(question, event);
       await verdict?.ready;
       if (told?.failure === 'watch-expired') run.expire(asked.resource, event);
-      if (told?.failure === 'restarted') return this.#way.restart();
+      if (told?.failure === 'restarted') {
+        this.#way.restart();
+        return;
+      }
       if (told?.failure?.startsWith('watch-') === true) break;
       if (told !== undefined) told.answer = 'delivered';
       if (!this.#response.write(event.bytes)) await drained(this.#response);
