@@ -1,5 +1,6 @@
-// What stays of one run of tests for the next one: no object, no kind, and no program.
-import { writeFileSync } from 'node:fs';
+// Longer runs with a real API server: with controllers, with what a run leaves behind, and a whole search.
+import { execFileSync } from 'node:child_process';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { corralIn, newFolder, processesIn, root } from '../kubernetes/command.js';
@@ -62,3 +63,37 @@ it.runIf(isHere)('programs that envtest has left behind end with the run', async
   expect(code).toBe(0);
   await expect.poll(() => processesIn(folder)).toEqual([]);
 });
+
+it.runIf(isHere)(
+  'a test that shares the client of its mended controller raises no false alarm',
+  async () => {
+    const folder = newFolder();
+    cpSync(join(root, 'examples/operator/node'), folder, { recursive: true });
+    execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: folder });
+    const test = join(folder, 'backups.test.js');
+    writeFileSync(
+      test,
+      readFileSync(test, 'utf8').replace('CORRAL_DIRECT_KUBECONFIG', 'KUBECONFIG'),
+    );
+    writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
+
+    const { code, stdout } = await corralIn(folder, [
+      'try',
+      '--kubernetes',
+      '-o',
+      'json',
+      '--',
+      'node',
+      test,
+    ]);
+
+    expect(JSON.parse(stdout)).toMatchObject({
+      findings: [],
+      ofTest: expect.arrayContaining(['create configmap in default#1']) as unknown,
+      survived: expect.arrayContaining([
+        expect.objectContaining({ id: 'create job in default#1=answer-lost' }),
+      ]) as unknown,
+    });
+    expect(code).toBe(0);
+  },
+);

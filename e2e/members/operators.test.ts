@@ -28,7 +28,7 @@ describe.runIf(isHere)('with an API server', () => {
     await expect.poll(() => processesIn(folder)).toEqual([]);
   });
 
-  it('corral try finds the old cache of the example, and fails no request of its test', async () => {
+  it('corral try finds the old cache of the example', async () => {
     const folder = newFolder();
     cpSync(join(root, 'examples/operator/node'), folder, { recursive: true });
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');

@@ -60,8 +60,8 @@ export class Testbed implements AsyncDisposable {
     await this.#store.delete({ prefix: envtestPrefix });
     const hasControllers = this.#options.programs.controllers !== undefined;
     for (let round = 0; round < settling.rounds; round += 1) {
-      if ((await this.#baseline?.restore()) === 0 || !hasControllers) break;
-      await systemClock.sleep(settling.ms);
+      if ((await this.#baseline?.restore()) === 0) break;
+      if (hasControllers) await systemClock.sleep(settling.ms);
     }
     // Tests that define a kind again wait until discovery has it, and must not meet the old one there.
     await this.#plane.until('an API server without the kinds of the last run', async () =>

@@ -38,7 +38,8 @@ export async function searchWhole(wishes: WholeSearch): Promise<Findings> {
   const { said = [], spares, screen } = known.choice;
   for (const line of said) say(`${line}\n`);
   if (kill !== undefined) say(`may be killed: ${mortalIn(known.last.seen, kill).join(', ')}\n`);
-  const cases = only.length > 0 ? only.map((one) => asSeen(one, known)) : chosenCases(known);
+  const cases =
+    only.length > 0 ? only.map((one) => asSeen(one, known)) : chosenCases(known, protocol);
   const { tries, failed } = known.plain;
   const passed = failed === 0 ? tries : `${tries - failed} of ${tries}`;
   say(`passed ${passed} times without a failure; ${counted(cases.length, 'failure')} to try\n`);
@@ -72,12 +73,12 @@ export async function searchWhole(wishes: WholeSearch): Promise<Findings> {
 }
 
 /** A command that fails by itself now and then gets other orders of its requests alone. */
-function chosenCases({ choice, failed, plain }: Known): readonly Failure[] {
+function chosenCases({ choice, failed, plain }: Known, { run }: Protocol): readonly Failure[] {
   if (failed === 0) return choice.cases;
   if (choice.races.length > 0) return choice.races;
   const message = `the command failed ${failed} of ${plain.tries} times without any failure, and no two of its writes could change places`;
   throw new ClusterError('E_FAILED', message, {
-    remedies: ['make it pass by itself first: corral run --repeat 20 -- COMMAND'],
+    remedies: [`make it pass by itself first: ${run} --repeat 20 -- COMMAND`],
   });
 }
 

@@ -16,7 +16,7 @@ function commandWith(code: number, said: string, more = ''): { run: RunWith; ran
   const ran: string[] = [];
   const run: RunWith = (failure) => {
     ran.push(failure === undefined ? 'plain' : idOf(failure));
-    const output = [{ at: 0, text: said }];
+    const output = said.split('\n').map((text) => ({ at: 0, text }));
     return Promise.resolve(runOf(`${name} !refused\n${more}`, { failure, code, output }));
   };
   return { run, ran };
@@ -29,6 +29,13 @@ it.each([
   ['an operator that tries again in silence', 0, '', name, false],
   ['an operator that ignores it, so that the test fails', 1, 'timed out', '', false],
   ['zap', 1, `  2026-12-25T18:00:00Z\tERROR\tReconciler error\t{"error": "${error}"}`, '', false],
+  [
+    'an operator that logs it, and writes it into a status that the test prints',
+    1,
+    `E1225 ${error}\n  got Failed: ${error}`,
+    '',
+    false,
+  ],
   ['zap in JSON', 1, `{"level":"error","error":"${error}"}`, '', false],
   ['klog', 1, `E1225 18:00:00.1 1 controller.go:3] "Reconciler error" err="${error}"`, '', false],
   ['logr in t.Log', 1, `    testr.go:9: "msg"="Reconciler error" "error"="${error}"`, '', false],

@@ -8,6 +8,7 @@ import { withAccepted } from '../src/findings/accepted.js';
 import { etcdProtocol, objectOf, renderFindings, searchWhole, verdictOf } from '../src/index.js';
 import { writeJunit } from '../src/index.js';
 import type { Findings, Protocol, RunOptions } from '../src/index.js';
+import type { Screen } from '../src/runs/protocol.js';
 import type { WholeSearch } from '../src/whole-search.js';
 import { runOf } from './support/runs.js';
 
@@ -123,6 +124,16 @@ describe('similar requests', () => {
     ]);
     expect(renderFindings(found, ['true'])).toContain('    Put b#1=refused\n    Put c#1=refused\n');
   });
+});
+
+it('does not call it all failures when it has left some to the test', async () => {
+  const screen: Screen = (failure, run) => Promise.resolve(failure === a ? run : undefined);
+
+  expect(formsOf(await searchWith(() => 0, { cases: [a, b], screen }))).toEqual([
+    'survived',
+    'Your program survived the 1 failure that was tried, of 2',
+    'tests="2" failures="0" skipped="1" errors="0"',
+  ]);
 });
 
 it('says in all forms that accepted findings are known', async () => {

@@ -49,12 +49,13 @@ function doubtIn(found: Findings, clear: number): string | undefined {
 }
 
 function calmIn(found: Findings, clear: number): string {
-  const { findings, unclear, missed, untried, similar } = found;
+  const { findings, unclear, missed, untried, similar, ofTest } = found;
   const known = failuresIn(findings);
   if (known > 0) {
     return `No new finding: ${counted(known, 'failure')} ${breaks(known)} your program as was accepted`;
   }
-  const all = clear + unclear.length + missed.length + untried.length + similar.length;
+  const all =
+    clear + unclear.length + missed.length + untried.length + similar.length + ofTest.length;
   if (clear === all)
     return `Your program survived ${all === 1 ? 'the failure' : `all ${all} failures`}`;
   const were = clear === 1 ? 'was' : 'were';

@@ -57,8 +57,7 @@ const failureWords: Readonly<Record<FailureKind<'kubernetes'>, FailureWords>> = 
 
 export const kubernetesDialect: Dialect = {
   server: 'Server',
-  ofTest:
-    'If your test itself sent this request, let it use CORRAL_DIRECT_KUBECONFIG, or a user agent of its own.',
+  ofTest: 'If your test itself sent this request, give its client a user agent of its own.',
   hasTestLibrary: false,
   wordsOf: (kind) => (failureWords as Partial<Record<FailureKind, FailureWords>>)[kind],
   explain,

@@ -41,11 +41,15 @@ function showsTest(refused: Attempt): boolean {
   const hit = seen.find(({ failure }) => failure !== undefined);
   if (hit === undefined) return false;
   if (code !== 0) return hasFailedWithIt(refused);
-  return errorsIn(refused).length === 0 && sentAgain(hit, seen) === undefined;
+  return sentAgain(hit, seen) === undefined;
 }
 
 function hasFailedWithIt(attempt: Attempt): boolean {
-  return attempt.code !== 0 && errorsIn(attempt).some((line) => !logLine.test(line));
+  const lines = attempt.code === 0 ? [] : errorsIn(attempt);
+  // An operator that has logged it may have written it into a status, which the test prints. Of two failures in a row,
+  // it may have logged the first one alone.
+  const isLogged = attempt.failure?.times !== 2 && lines.some((line) => logLine.test(line));
+  return !isLogged && lines.some((line) => !logLine.test(line));
 }
 
 function errorsIn({ output }: Attempt): readonly string[] {

@@ -4,10 +4,10 @@ import { judge } from '../findings/verdict.js';
 import type { Outcome } from '../runs/examine.js';
 import { idOf } from '../runs/failure-id.js';
 import type { Findings } from '../findings/findings.js';
-import { ratesOf, wordsOf } from './words.js';
+import { ofTestSaid, ratesOf, wordsOf } from './words.js';
 
 export function writeJunit(path: string, found: Findings, command: readonly string[]): void {
-  const { findings, survived, unclear, missed, untried, similar } = found;
+  const { findings, survived, unclear, missed, untried, similar, ofTest } = found;
   const outcomesOf = (isAccepted: boolean): readonly Outcome[] =>
     findings.flatMap((one) => (one.isAccepted === isAccepted ? [one.outcome, ...one.alike] : []));
   const ran = ({ failure, shown }: Outcome, content: string): string =>
@@ -19,6 +19,7 @@ export function writeJunit(path: string, found: Findings, command: readonly stri
     ...missed.map((one) => ran(one, skipped('the request did not come'))),
     ...untried.map((failure) => caseOf(idOf(failure), 0, skipped('there was no time for it'))),
     ...similar.map((failure) => caseOf(idOf(failure), 0, skipped('one like it was tried'))),
+    ...ofTest.map((failure) => caseOf(idOf(failure), 0, skipped(ofTestSaid))),
   ];
   const { verdict, said } = judge(found);
   const error = `<error message="${escape(said)}"/>`;

@@ -55,7 +55,9 @@ function listOf(what: string, failures: readonly Failure[]): readonly string[] {
 
 /** For a name that is no longer that of a request, or was mistyped. */
 function sentInstead({ failure, shown }: Outcome): readonly string[] {
-  const sent = [...new Set(shown.seen.map(({ name }) => name))];
+  const sent = [
+    ...new Set(shown.seen.flatMap(({ name, isSpared }) => (isSpared === true ? [] : name))),
+  ];
   const near = sent
     .map((name) => ({ name, mistakes: typingMistakes(name, failure.name) }))
     .toSorted((a, b) => a.mistakes - b.mistakes);

@@ -44,7 +44,8 @@ export async function runPlainly(
     if (run.code === 0) passed.push(run);
     if (passed.length > 0 || runs.length < 2) continue;
     const mayBeRace = protocol.choose([run], vocabulary()).races.length > 0;
-    if (!mayBeRace || runs.length === failingRunsMost) throw alwaysFails(run, runs.length);
+    if (!mayBeRace || runs.length === failingRunsMost)
+      throw alwaysFails(run, runs.length, protocol);
   }
   const last = passed.at(-1);
   const choice = protocol.choose(passed, vocabulary());
@@ -67,12 +68,12 @@ export async function runPlainly(
   };
 }
 
-function alwaysFails({ code, output }: Attempt, runs: number): ClusterError {
+function alwaysFails({ code, output }: Attempt, runs: number, { run }: Protocol): ClusterError {
   const lines = output.slice(-outputMax).map(({ text }) => `  ${text}`);
   const often = runs === 2 ? 'twice' : `${runs} times`;
   const message = `the command ends with ${code} without any failure, ${often} in a row:\n${lines.join('\n')}`;
   return new ClusterError('E_FAILED', message, {
-    remedies: ['make it pass by itself first: corral run -- COMMAND'],
+    remedies: [`make it pass by itself first: ${run} -- COMMAND`],
   });
 }
 

@@ -3,6 +3,8 @@ import type { Failure, FailureKind, Seen, Vocabulary } from '@corral/witness';
 import type { Attempt } from './attempt.js';
 
 export interface Protocol {
+  /** Runs a command that speaks it, without failures. */
+  readonly run: `corral run${'' | ` ${string}`}`;
   /** The failures that are worth a run, from runs without any. */
   choose(plain: readonly Attempt[], vocabulary: Vocabulary): Choice;
   /** For a command that passed, and sent nothing that could fail. */

@@ -42,11 +42,14 @@ export class KubernetesWitness {
     return this.#run.usesDirect;
   }
 
-  /** A new run begins: connections of the last one end, `seen` is empty. `failure` hits once. */
+  /**
+   * A new run begins: connections of the last one end, `seen` is empty, and `failure` hits once. Resolves when no write of the
+   * last one is under way.
+   */
   async begin(run: KubernetesRunOptions = {}): Promise<void> {
     this.#run = new KubernetesRun(this.#clock, run);
     for (const front of this.#fronts) front.clear();
-    await Promise.all([...this.#fronts].map((front) => front.listen()));
+    await Promise.all([...this.#fronts].flatMap((front) => [front.drained(), front.listen()]));
   }
 
   /** In the present run the `count`th request of that name from now on fails; a star in it stands for any text. */

@@ -1,7 +1,7 @@
 // Who is the operator of a run, and which of its requests are worth a failure.
 import { describe, expect, it } from 'vitest';
 import { learn } from '../../src/index.js';
-import { casesOf, rolesOf } from '../../src/kubernetes/index.js';
+import { casesOf, isOfTest, rolesOf } from '../../src/kubernetes/index.js';
 import type { KubernetesSeen } from '../../src/kubernetes/index.js';
 import { keysOf, phraseOf, readRequest, sortOf } from '../../src/kubernetes/names/requests.js';
 
@@ -120,8 +120,10 @@ it('fails the first and the last request of a class, of the operator alone', () 
     'update pod a#3=conflict',
     'update pod a#1=stale-cache',
     'update pod a#3=stale-cache',
+    'watch pods in default#1=refused',
     'update pod a#1=refused',
     'update pod a#3=refused',
+    'watch pods in default#1=throttled',
     'update pod a#3=throttled',
     'update pod a#3=restarted',
     'update pod a#3=overtaken',
@@ -152,3 +154,31 @@ it('spares the set-up and the polling of a test that shares its client, and take
   expect(cases.join()).not.toMatch(/secret|get pod|restarted/);
   expect(shared).toContain('create pod in default');
 });
+
+it('spares what envtest itself asks through the client of the manager, though the test has another one', () => {
+  const { cases, shared } = casesIn(
+    run(`
+      a.test/go POST secrets
+      a.test/go GET secrets/a
+      a.test/go GET pods?watch=1
+      a.test/own POST pods
+      a.test/go PUT pods/a`),
+  );
+
+  expect(cases.join()).not.toMatch(/secret/);
+  expect([cases.includes('update pod a#1=conflict'), shared]).toEqual([true, []]);
+});
+
+it.each([undefined, 'op/'])(
+  'knows an operator whose user agent differs from run to run; word: %s',
+  (word) => {
+    const roles = rolesOf(run('op/1 GET pods?watch=1\nsh/kubectl POST pods'), {
+      usesDirect: false,
+      word,
+    });
+
+    expect(run('op/2 PUT pods/a\nsh/kubectl POST pods').map((one) => isOfTest(roles, one))).toEqual(
+      [false, true],
+    );
+  },
+);

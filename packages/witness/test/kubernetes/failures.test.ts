@@ -65,8 +65,8 @@ beforeEach(async () => {
     );
     response.writeHead(200, { 'content-type': 'application/json' });
     if (target.includes('watch')) watches.push(response);
-    if (target.includes('watch')) response.flushHeaders();
-    else response.end('{}');
+    if (target.includes('watch=1')) response.flushHeaders();
+    else if (!target.includes('slowly')) response.end('{}');
   });
   server.on('upgrade', ({ headers }: IncomingMessage, socket: Duplex) => {
     socket.write(
@@ -204,23 +204,40 @@ describe.each([
   });
 
   it.each([
-    ['watch-ended', '5'],
-    ['watch-expired', '1'],
-  ] as const)('%s: the next watch asks the server for version %s', async (kind, version) => {
+    ['watch-ended', ['4', '5', '6']],
+    ['watch-expired', ['4', '6']],
+  ] as const)('%s: the server hears of watches from the versions %j', async (kind, versions) => {
     await begin('watch pods in default: added b', kind);
     const { body } = await ask('GET', `${url}?watch=1&resourceVersion=4`);
 
     sendEvent('a', '5');
     sendEvent('b', '6');
     const got = await text(body);
-    const next = [
-      await ask('GET', `${url}?watch=1&resourceVersion=5`),
-      await ask('GET', `${url}?watch=1&resourceVersion=6`),
-    ];
+    const old = await ask('GET', `${url}?watch=1&resourceVersion=5`);
+    const fresh = await ask('GET', `${url}?watch=1&resourceVersion=6`);
 
     expect(got.match(/"name":"\w"/g)).toEqual(['"name":"a"']);
-    expect(heard.map((line) => /Version=(\d)/.exec(line)?.[1])).toEqual(['4', version, '6']);
-    for (const watch of next) watch.body.destroy();
+    expect(heard.map((line) => /Version=(\d)/.exec(line)?.[1])).toEqual(versions);
+    if (kind === 'watch-expired') {
+      const object = { code: 410, reason: 'Expired', message: 'too old resource version: 5 (6)' };
+      expect(JSON.parse(await text(old.body))).toMatchObject({ type: 'ERROR', object });
+    }
+    for (const watch of [old, fresh]) watch.body.destroy();
+  });
+
+  it('the next run begins when the server has answered the writes of the last one', async () => {
+    await witness.begin();
+    void ask('POST', `${url}?slowly=watch`).catch(() => undefined);
+    await expect.poll(() => watches.length).toBe(1);
+    const order: string[] = [];
+
+    const begun = witness.begin().then(() => order.push('begun'));
+    await ask('GET', direct);
+    order.push('answered');
+    watches[0]!.end('{}');
+    await begun;
+
+    expect(order).toEqual(['answered', 'begun']);
   });
 
   it('the server refuses connections for two seconds, but not those of the test', async () => {

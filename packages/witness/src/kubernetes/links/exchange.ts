@@ -11,7 +11,7 @@ import type { Asked } from '../names/requests.js';
 import type { KubernetesRun, Question } from '../run/run.js';
 import { hopHeaders } from './api-server.js';
 import type { ApiServer, Sent } from './api-server.js';
-import { answerOf, answerWith, tooMany, unavailable } from './statuses.js';
+import { answerExpired, answerOf, answerWith, tooMany, unavailable } from './statuses.js';
 
 export type Way = Pick<Question, 'connection' | 'user' | 'isDirect'> & {
   readonly run: KubernetesRun;
@@ -26,7 +26,7 @@ export class Exchange {
   readonly #way: Way;
   /** The client waits for nothing more. */
   readonly #gone = new AbortController();
-  /** Its failure ends with the server that a restart takes away. */
+  /** It is the operator's, and breaks off with a restart. */
   mayFail = false;
 
   constructor(sent: Sent, response: ServerResponse, way: Way) {
@@ -85,6 +85,8 @@ export class Exchange {
     try {
       await verdict?.ready;
       if (this.#failsAtOnce(entry, verdict)) return;
+      // Its client has left while it was held back.
+      if (verdict?.ready !== undefined && this.#gone.signal.aborted) return;
       if (entry.sort === 'watch') await this.#watch(question, entry, body);
       else await this.#ask(question, entry, body);
     } finally {
@@ -120,6 +122,10 @@ export class Exchange {
       this.cut();
       return;
     }
+    if (this.#gone.signal.aborted) {
+      answer.resume();
+      return;
+    }
     this.#beginAnswer(answer);
     await pipeline(answer, this.#response);
   }
@@ -127,10 +133,14 @@ export class Exchange {
   async #watch(question: Question, entry: Entry, body: Buffer): Promise<void> {
     const { run, server } = this.#way;
     const { asked } = question;
-    const isExpired = run.isExpired(asked);
-    const sent = isExpired ? fromTheBeginning(this.#sent, asked) : this.#sent;
-    const answer = await server.send(sent, body, this.#gone.signal);
-    entry.answer = isExpired ? '410 Expired' : answerOf(asked, answer.statusCode ?? 0);
+    const oldest = run.oldestBehind(asked);
+    if (oldest !== undefined) {
+      entry.answer = '410 Expired';
+      answerExpired(this.#response, asked, oldest);
+      return;
+    }
+    const answer = await server.send(this.#sent, body, this.#gone.signal);
+    entry.answer = answerOf(asked, answer.statusCode ?? 0);
     if (entry.failure === 'answer-lost') throw new Error('its answer is lost');
     run.settled(entry);
     this.#beginAnswer(answer);
@@ -160,10 +170,3 @@ export class Exchange {
 
 /** A key that no object has. */
 const created = { from: '', to: '' };
-
-/** The server has forgotten its first version for sure, and says so as it always does. */
-function fromTheBeginning(sent: Sent, { query }: Asked): Sent {
-  const changed = new URLSearchParams(query);
-  changed.set('resourceVersion', '1');
-  return { ...sent, target: sent.target.replace(/\?.*/s, `?${changed.toString()}`) };
-}

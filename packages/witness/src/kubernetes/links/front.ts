@@ -39,7 +39,8 @@ export class Front {
   readonly #server: ApiServer;
   readonly #listener: Server;
   readonly #sockets = new Set<Duplex>();
-  readonly #exchanges = new Set<Exchange>();
+  /** Each with what resolves when it is over. */
+  readonly #exchanges = new Map<Exchange, Promise<unknown>>();
   #away: Timer | undefined;
 
   constructor(options: FrontOptions, clock: Clock, runNow: () => KubernetesRun) {
@@ -73,6 +74,11 @@ export class Front {
     for (const socket of this.#sockets) socket.destroy();
   }
 
+  /** Resolves when the server has answered the writes that are under way, whose clients may be gone. */
+  async drained(): Promise<void> {
+    await Promise.all(this.#exchanges.values());
+  }
+
   close(): void {
     this.#shut();
     this.#server.close();
@@ -87,7 +93,7 @@ export class Front {
   /** Connections are refused for a while. Where the test needs this port, the operator's requests alone break off. */
   #restart(run: KubernetesRun): void {
     if (run.hasTestBeside) {
-      for (const exchange of this.#exchanges) if (exchange.mayFail) exchange.cut();
+      for (const exchange of this.#exchanges.keys()) if (exchange.mayFail) exchange.cut();
       return;
     }
     this.#shut();
@@ -138,8 +144,8 @@ export class Front {
       isDirect: this.#options.isDirect ?? false,
       restart: () => this.#restart(run),
     });
-    this.#exchanges.add(exchange);
-    void exchange.pass(request).then(() => this.#exchanges.delete(exchange));
+    const over = exchange.pass(request).then(() => this.#exchanges.delete(exchange));
+    this.#exchanges.set(exchange, over);
   }
 
   /** WebSockets and SPDY pass as they are: nothing in them is named or fails. */

@@ -28,8 +28,19 @@ export function answerWith(response: ServerResponse, status: Status): void {
   const { code, details } = status;
   const retry = details && { 'retry-after': String(details.retryAfterSeconds) };
   response.writeHead(code, { 'content-type': 'application/json', ...retry });
-  const object = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', ...status };
-  response.end(`${JSON.stringify(object)}\n`);
+  response.end(`${JSON.stringify(objectOf(status))}\n`);
+}
+
+/** A watch begins all the same, and its only event is the error. */
+export function answerExpired(response: ServerResponse, { query }: Asked, oldest: bigint): void {
+  const message = `too old resource version: ${query.get('resourceVersion') ?? ''} (${oldest})`;
+  const object = objectOf({ code: 410, reason: 'Expired', message });
+  response.writeHead(200, { 'content-type': 'application/json' });
+  response.end(`${JSON.stringify({ type: 'ERROR', object })}\n`);
+}
+
+function objectOf(status: Status): object {
+  return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', ...status };
 }
 
 /** An answer in a few words. */

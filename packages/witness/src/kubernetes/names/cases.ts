@@ -28,6 +28,9 @@ type Kind = {
   readonly ofSorts?: boolean;
 };
 
+/** It installs and removes these. */
+const ofEnvtest = /^(customresourcedefinitions\.|\w+webhookconfigurations\.)/;
+
 /** From runs without a failure. */
 export function casesOf(
   runs: readonly (readonly KubernetesSeen[])[],
@@ -40,7 +43,7 @@ export function casesOf(
   const ids = numbered.map((run) => new Set(run.map(idOf)));
   // An operator reconciles as often as it finds time: only what came in each run comes again.
   const sure = (numbered.at(-1) ?? []).filter((one) => ids.every((run) => run.has(idOf(one))));
-  const requests = sure.filter((one) => !isAside(one) && !isSetUp(one, sure, roles));
+  const requests = sure.filter((one) => !isAside(one) && !isSetUp(one, sure));
   const classes = kindsFor(requests, roles).flatMap((kind) => classesOf(kind, requests));
   const races = racesIn(requests, runs.at(-1) ?? [], roles);
   const shared = requests.filter(
@@ -73,10 +76,15 @@ function ofOperator(
     });
 }
 
-/** An operator writes nothing before it has filled its cache: through a shared client, that is the test. */
-function isSetUp(request: Request, all: readonly Request[], { shared }: Roles): boolean {
-  if (request.sort !== 'write' || !shared.includes(request.caller.name)) return false;
-  return !all.some(({ sort, at }) => sort !== 'write' && at < request.at);
+/**
+ * In the process of the test, envtest has the operator's client, too. An operator asks for nothing before it fills its
+ * cache.
+ */
+function isSetUp(request: Request, all: readonly Request[]): boolean {
+  const fills = ({ verb }: Request): boolean => verb === 'list' || verb === 'watch';
+  if (!request.caller.isTest || fills(request)) return false;
+  const first = all.find(fills);
+  return ofEnvtest.test(request.resource) || (first !== undefined && request.at < first.at);
 }
 
 function kindsFor(requests: readonly Request[], { shared }: Roles): readonly Kind[] {
@@ -84,12 +92,12 @@ function kindsFor(requests: readonly Request[], { shared }: Roles): readonly Kin
   const isWrite = ({ sort }: Request): boolean => sort === 'write';
   const isTaken = (one: Request): boolean => isWrite(one) && (one.wrote ?? []).length > 0;
   const isEvent = ({ sort }: Request): boolean => sort === 'event';
-  const isAnswered = ({ sort }: Request): boolean => sort === 'write' || sort === 'read';
+  const isAnswered = (one: Request): boolean => !isEvent(one);
   return [
     { kind: 'killed-before', suits: (one) => isWrite(one) && one.isKillable === true },
     { kind: 'killed-after', suits: (one) => isTaken(one) && one.isKillable === true },
     { kind: 'answer-lost', suits: isWrite },
-    { kind: 'conflict', suits: (one) => isWrite(one) && one.isConditional },
+    { kind: 'conflict', suits: (one) => isTaken(one) && one.isConditional },
     { kind: 'stale-cache', suits: (one) => isWrite(one) && watched.has(one.resource) },
     { kind: 'refused', suits: isAnswered },
     { kind: 'watch-expired', suits: isEvent },

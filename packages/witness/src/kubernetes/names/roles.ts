@@ -8,6 +8,8 @@ export type Roles = {
   /** Those of them through which the test asks, too, as with envtest's one configuration for both. */
   readonly shared: readonly string[];
   readonly others: readonly string[];
+  /** Also for a caller that no run has shown, as one whose user is made up anew each time. */
+  readonly isOperator: (caller: Caller) => boolean;
 };
 
 export type Hints = {
@@ -36,19 +38,23 @@ export function rolesOf(all: readonly KubernetesSeen[], { usesDirect, word }: Hi
   const testers = callersOf(seen.filter((one) => one.sort === 'write' && !isAside(one))).filter(
     (one) => !isOperator(one),
   );
-  const isShared = ({ isTest, program }: Caller): boolean =>
-    isTest && !usesDirect && !testers.some((one) => one.program === program && !isKubectl(one));
+  // Another user alone is no sign: tests of rights have one beside their usual client.
+  const isShared = ({ isTest, program, agent }: Caller): boolean =>
+    isTest &&
+    !usesDirect &&
+    !testers.some((one) => one.program === program && one.agent !== agent && !isKubectl(one));
   const namesOf = (some: readonly Caller[]): readonly string[] => some.map(({ name }) => name);
   return {
     operators: namesOf(operators),
     shared: namesOf(operators.filter(isShared)),
     others: namesOf(callersOf(seen).filter((one) => !isOperator(one))),
+    isOperator,
   };
 }
 
 /** An operator reads from its cache, so whoever gets single objects through a shared client is the test. */
-export function isOfTest({ operators, shared }: Roles, { caller, verb }: Facts): boolean {
-  return !operators.includes(caller.name) || (verb === 'get' && shared.includes(caller.name));
+export function isOfTest({ isOperator, shared }: Roles, { caller, verb }: Facts): boolean {
+  return !isOperator(caller) || (verb === 'get' && shared.includes(caller.name));
 }
 
 /** `kubectl wait` watches, too. */

@@ -100,11 +100,12 @@ export class KubernetesRun extends Run {
     if (/^\d+$/.test(resourceVersion)) this.#expired.set(resource, BigInt(resourceVersion));
   }
 
-  /** A watch that wants to go on from a version which the server has forgotten. */
-  isExpired({ resource, query }: Asked): boolean {
+  /** For a watch that wants to go on from a version which the server has forgotten: the oldest one that it knows. */
+  oldestBehind({ resource, query }: Asked): bigint | undefined {
     const from = query.get('resourceVersion') ?? '';
-    if (!/^[1-9]\d*$/.test(from) || query.get('sendInitialEvents') === 'true') return false;
-    return BigInt(from) < (this.#expired.get(resource) ?? 0n);
+    if (!/^[1-9]\d*$/.test(from) || query.get('sendInitialEvents') === 'true') return undefined;
+    const oldest = this.#expired.get(resource) ?? 0n;
+    return BigInt(from) < oldest ? oldest : undefined;
   }
 
   protected lasting(): FailureKind | undefined {
