@@ -87,10 +87,12 @@ export function keepAliveCall(
       take({ id }) {
         refuse(access.refusalOfLease(askerNow(), 'write', id));
         waiting += 1;
+        // As in etcd: a later revision may be one at which a revocation has deleted the keys of the lease.
+        const header = member.header(store.revision);
         keeper.renew(id).then(
           (ttl) => {
             waiting -= 1;
-            client.send({ header: member.header(store.revision), id, ttl });
+            client.send({ header, id, ttl });
             endIfDone();
           },
           (error: unknown) => client.fail(error),

@@ -1,0 +1,29 @@
+// The answer to the renewal of a lease.
+import { expect, it } from 'vitest';
+import { keepAliveCall } from '../../../../src/api/v3/calls/lease-calls.js';
+import { anyone } from '../../../support/anyone.js';
+
+type Parts = Parameters<typeof keepAliveCall>;
+
+it('names a revision from before the renewal, at which the lease lived', async () => {
+  const store = { revision: 7 };
+  const member: unknown = {
+    machine: { store, access: { refusalOfLease: () => undefined } },
+    callers: { askersOf: () => () => undefined },
+    header: (revision: number) => ({ revision }),
+  };
+  // A revocation is applied together with the renewal.
+  const renew = (): Promise<number> => Promise.resolve(60).finally(() => (store.revision = 8));
+  const keeper: unknown = { join: () => () => undefined, renew };
+
+  const answer = await new Promise((resolve, reject) => {
+    const send = (response: unknown): boolean => {
+      resolve(response);
+      return true;
+    };
+    const open = keepAliveCall(member as Parts[0], keeper as Parts[1]);
+    open({ send, end: () => undefined, fail: reject }, anyone).take({ id: 1n });
+  });
+
+  expect(answer).toEqual({ header: { revision: 7 }, id: 1n, ttl: 60 });
+});
