@@ -12,6 +12,7 @@ export const signMethods = [
   'ES256',
   'ES384',
   'ES512',
+  'EdDSA',
   'HS256',
   'HS384',
   'HS512',

@@ -99,6 +99,13 @@ function signerOf(options: WebTokenOptions): Signer {
   const open = own ? createPublicKey(own) : (told as KeyObject);
   if (told && !told.equals(open)) throw unfit('auth: public and private keys do not match');
   refuseOtherKind(signMethod, open);
+  if (signMethod === 'EdDSA') {
+    // It hashes by itself.
+    return {
+      sign: own ? (text) => sign(null, Buffer.from(text), own) : undefined,
+      isSigned: (text, signature) => verify(null, Buffer.from(text), open, signature),
+    };
+  }
   const pss = { padding: constants.RSA_PKCS1_PSS_PADDING };
   const form = {
     ...(signMethod.startsWith('PS') ? pss : {}),
@@ -129,6 +136,10 @@ const curves: Readonly<Record<string, string>> = {
 };
 
 function refuseOtherKind(signMethod: string, key: KeyObject): void {
+  if (signMethod === 'EdDSA') {
+    if (key.asymmetricKeyType === 'ed25519') return;
+    throw unfit('sign-method=EdDSA needs a key of Ed25519');
+  }
   const curve = curves[signMethod];
   const isFit =
     curve === undefined

@@ -43,11 +43,13 @@ const rsa = keysOf('rsa', generateKeyPairSync('rsa', { modulusLength: 2048 }));
 const otherRsa = keysOf('other', generateKeyPairSync('rsa', { modulusLength: 2048 }));
 const curve = (namedCurve: string) => keysOf(namedCurve, generateKeyPairSync('ec', { namedCurve }));
 const curves = { ES256: curve('P-256'), ES384: curve('P-384'), ES512: curve('P-521') };
+const edwards = keysOf('ed', generateKeyPairSync('ed25519'));
 const secret = randomBytes(32);
 const shared = `priv-key=${write('secret', secret)}`;
 
 function optionsFor(method: string): string {
   if (method.startsWith('HS')) return shared;
+  if (method === 'EdDSA') return edwards.both;
   return method.startsWith('ES') ? curves[method as keyof typeof curves].both : rsa.both;
 }
 
@@ -64,7 +66,7 @@ describe.each(signMethods)('a token signed with %s', (method) => {
     const clock = new ManualClock();
     const [one, other] = [tokensOf(words, clock), tokensOf(words, clock)];
     const strangerKeys = method.startsWith('HS') ? `priv-key=${write('s2', 'x')}` : otherRsa.both;
-    const strangerMethod = method.startsWith('ES') ? 'RS256' : method;
+    const strangerMethod = method.startsWith('E') ? 'RS256' : method;
     const stranger = tokensOf(`sign-method=${strangerMethod},${strangerKeys}`, clock);
 
     const token = one.issue(ann);
@@ -217,6 +219,7 @@ it.each([
   [`jwt,sign-method=RS256,${rsa.both},bad`, '"bad" is not NAME=VALUE'],
   ['jwt,sign-method=RS256,priv-key=/none', 'priv-key=/none is no key that can be read: ENOENT'],
   [`jwt,sign-method=RS256,${shared}`, 'is no key that can be read'],
+  [`jwt,sign-method=EdDSA,${rsa.both}`, 'sign-method=EdDSA needs a key of Ed25519'],
   [`jwt,sign-method=ES384,${curves.ES256.both}`, 'sign-method=ES384 needs a key of the curve'],
   [
     `jwt,sign-method=RS256,${rsa.both.replace(/,.*/, '')},${otherRsa.both.replace(/.*,/, '')}`,
