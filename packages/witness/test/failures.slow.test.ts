@@ -1,5 +1,9 @@
 // Each kind of failure, as the program sees it.
+import { once } from 'node:events';
 import { request } from 'node:http';
+import { connect } from 'node:http2';
+import { rpcs } from '@corral/etcd3';
+import { framed } from '@corral/grpc/messages';
 import { systemClock } from '@corral/kit';
 import { ask } from '@corral/kit/testing';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -62,6 +66,35 @@ describe.each(stores)('before %s', (_, start) => {
     expect(answers).toEqual(['lost', 'lost', expect.anything()]);
     expect(answers[2]).not.toBe('lost');
   });
+
+  it.each(['answer-lost', 'refused'] as const)(
+    '%s reaches a client that has lowered its header table',
+    async (kind) => {
+      witness.begin({ failure: { name: 'Put a', count: 1, kind } });
+      const session = connect(url, { settings: { headerTableSize: 0 } });
+      const broken = once(session, 'error').then(([error]) => error as unknown);
+      await once(session, 'localSettings');
+      const put = async (): Promise<unknown> => {
+        const head = {
+          ':method': 'POST',
+          ':path': rpcs.put.path,
+          'content-type': 'application/grpc',
+          te: 'trailers',
+        };
+        const stream = session.request(head).end(framed(rpcs.put.request.encode({ key: 'a' })));
+        const said: Record<string, unknown> = {};
+        for (const event of ['response', 'trailers'])
+          stream.on(event, (fields: object) => Object.assign(said, fields));
+        await once(stream.resume(), 'close');
+        return said['grpc-status'];
+      };
+
+      const codes = [await Promise.race([put(), broken]), await Promise.race([put(), broken])];
+
+      session.close();
+      expect(codes).toEqual(['14', '0']);
+    },
+  );
 
   it('a request is refused that the store did not take', async () => {
     using client = begin('refused', 'Put a');

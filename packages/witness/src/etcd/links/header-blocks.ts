@@ -1,6 +1,14 @@
 // The header blocks that one side sends. They pass as they came until one is left out: those that follow may refer to
 // it, so they are written anew.
-import { HpackDecoder, frameFlag, headerFrames, writeStreamId } from '@corral/grpc/http2';
+import {
+  HpackDecoder,
+  frameFlag,
+  frameHeadBytes,
+  frameOf,
+  frameType,
+  headerFrames,
+  writeStreamId,
+} from '@corral/grpc/http2';
 
 /** The greatest table that a side may use for the blocks that we read: the size at the start of a connection. */
 export const tableBytesMax = 4_096;
@@ -24,6 +32,8 @@ export class HeaderBlocks {
   readonly #decoder = new HpackDecoder({ tableBytesMax, listBytesMax });
   #begun: Begun | undefined;
   #isOneMissing = false;
+  /** The other side wants a smaller table, and ends the connection unless the next block says that it has one. */
+  isTableLowered = false;
 
   /** Takes HEADERS or CONTINUATION, and its part of the block. The last part gives the block. */
   read(id: number, flags: number, frame: Buffer, part: Buffer): Block | undefined {
@@ -40,14 +50,38 @@ export class HeaderBlocks {
 
   /** The frames by which a block is passed on now. */
   pass(block: Block): readonly Buffer[] {
-    return this.#isOneMissing ? written(block) : block.frames;
+    return this.#isOneMissing ? this.#written(block) : block.frames;
   }
 
   /** The frames by which it may be passed on behind later ones, or never. */
   keepBack(block: Block): readonly Buffer[] {
     this.#isOneMissing = true;
-    return written(block);
+    return this.#written(block);
   }
+
+  /** A block of the witness's own, in one frame, in the place of one of this side. */
+  own(frame: Buffer): readonly Buffer[] {
+    if (!this.isTableLowered) return [frame];
+    // The other side's table is empty after it, so later blocks must not refer to it.
+    this.#isOneMissing = true;
+    return withoutTable([frame]);
+  }
+
+  #written(block: Block): readonly Buffer[] {
+    return this.isTableLowered ? withoutTable(written(block)) : written(block);
+  }
+}
+
+/** The same block, which first says that its table has the size 0. (RFC 7541, 4.2 and 6.3) */
+function withoutTable([first, ...more]: readonly Buffer[]): readonly Buffer[] {
+  if (first === undefined) return [];
+  const [flags, id] = [first.readUInt8(4), first.readUInt32BE(5)];
+  const ends = (flag: number): number => flags & flag;
+  return [
+    frameOf(frameType.headers, ends(frameFlag.endStream), id, Buffer.from([0x20])),
+    frameOf(frameType.continuation, ends(frameFlag.endHeaders), id, first.subarray(frameHeadBytes)),
+    ...more,
+  ];
 }
 
 /** Frames that refer to no table. */

@@ -106,6 +106,7 @@ export class Http2Link {
       const block = this.#fromClient.read(id, flags, wholeOf(frame), headersOf(frame));
       if (block !== undefined) this.#clientHeaders(block, stream);
     } else if (type === frameType.settings) {
+      this.#fromMember.isTableLowered ||= lowersTable(frame);
       this.#toMember.push(limited(frame));
     } else if (type === frameType.windowUpdate && id === 0) {
       this.#widen(frame);
@@ -188,6 +189,7 @@ export class Http2Link {
       if (stream === undefined) this.#toClient.push(...this.#fromMember.pass(block));
       else this.#memberHeaders(block, stream);
     } else if (type === frameType.settings) {
+      this.#fromClient.isTableLowered ||= lowersTable(frame);
       this.#toClient.push(limited(frame));
     } else if (stream === undefined) {
       this.#toClient.push(wholeOf(frame));
@@ -252,7 +254,7 @@ export class Http2Link {
         ? failureFrame(code, message)
         : refusalFrame(stream.contentType, code, message);
       writeStreamId(frame, 0, stream.id);
-      this.#toClient.push(frame);
+      this.#toClient.push(...this.#fromMember.own(frame));
       if (stream.isHalfClosed) return;
       this.#toClient.push(numberFrame(frameType.reset, stream.id, http2Error.none));
     };
@@ -306,6 +308,14 @@ function headersOf(frame: Frame): Buffer {
   if (frame.type === frameType.continuation) return dataOf({ ...frame, flags: 0 });
   const part = dataOf(frame);
   return (frame.flags & frameFlag.priority) === 0 ? part : part.subarray(5);
+}
+
+function lowersTable({ bytes, begin, end }: Frame): boolean {
+  for (let at = begin; at + 6 <= end; at += 6) {
+    const isTable = bytes.readUInt16BE(at) === setting.headerTableSize;
+    if (isTable && bytes.readUInt32BE(at + 2) < tableBytesMax) return true;
+  }
+  return false;
 }
 
 function limited(frame: Frame): Buffer {
