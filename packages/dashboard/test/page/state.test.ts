@@ -1,7 +1,7 @@
 // How news change the state of the page, and how it draws figures.
 import type { ClusterEvent, ClusterNews } from '@corral/cluster';
 import { beforeEach, expect, it } from 'vitest';
-import { seriesOf } from '../../src/page/figures/series.js';
+import { seriesOf, timesOf } from '../../src/page/figures/series.js';
 import { events, rates, takeNews } from '../../src/page/common/state.js';
 
 beforeEach(() => {
@@ -56,4 +56,12 @@ it('breaks the line of a chart where nobody looked for a while', () => {
     [1, 2, 2.001, 60],
     [1_000, 2_000, null, 60_000],
   ]);
+});
+
+it.each([
+  ['no figure', [], [940, 1_000]],
+  ['one figure', [990], [930, 990]],
+  ['figures of minutes', [700, 990], [700, 990]],
+])('a chart with %s has real times on its axis, of a minute at least', (_, seconds, range) => {
+  expect(timesOf(seconds, 1_000_000)).toEqual(range);
 });

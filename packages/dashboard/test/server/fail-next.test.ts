@@ -55,3 +55,9 @@ it.each([
 ])('fail-next%s has the status %i', async (rest, status) => {
   expect((await call('GET', rest))[0]).toBe(status);
 });
+
+it('takes a POST without a body whatever its content type says, as Go sends it', async () => {
+  const { status } = await fetch(`${server.url}api/v1/heal`, { method: 'POST', headers });
+
+  expect(status).toBe(200);
+});

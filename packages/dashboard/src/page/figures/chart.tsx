@@ -3,9 +3,9 @@ import type { Rates } from '@corral/cluster';
 import { effect } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
-import { rates } from '../common/state.js';
+import { now, rates } from '../common/state.js';
 import { clockTime } from '../words/time.js';
-import { seriesOf } from './series.js';
+import { seriesOf, timesOf } from './series.js';
 
 const height = 110;
 
@@ -63,7 +63,10 @@ function optionsOf(frame: HTMLElement, colour: string): uPlot.Options {
     height,
     legend: { show: false },
     cursor: { show: false },
-    scales: { y: { range: (_, __, max) => [0, Math.max(1, max * 1.1)] } },
+    scales: {
+      x: { range: ({ data }) => timesOf(data[0], now.peek()) },
+      y: { range: (_, __, max) => [0, Math.max(1, max * 1.1)] },
+    },
     axes: [
       {
         ...axis,

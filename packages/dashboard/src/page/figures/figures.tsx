@@ -33,7 +33,9 @@ export function Figures() {
       <Figure
         title="Writes per second"
         value={current === undefined ? undefined : rounded(current.writesPerSecond)}
-        more={current === undefined ? 'The members tell no figures now.' : ''}
+        more={
+          current === undefined ? 'No member has told its number of writes in the last 10 s.' : ''
+        }
       />
       <Chart colour="accent" valueOf={writesOf} />
       <Figure

@@ -3,6 +3,7 @@ import type { Rates } from '@corral/cluster';
 
 /** Figures come about once a second; older ones are not those of now. */
 export const freshMs = 10_000;
+const shortestSeconds = 60;
 
 export type Series = [seconds: number[], values: (number | null)[]];
 
@@ -24,4 +25,10 @@ export function seriesOf(
     last = one.at;
   }
   return series;
+}
+
+/** The ends of the axis of time, in seconds. A chart would take 1970 where it has no figure. */
+export function timesOf(seconds: ArrayLike<number>, nowMs: number): [number, number] {
+  const last = seconds[seconds.length - 1] ?? nowMs / 1_000;
+  return [Math.min(seconds[0] ?? last, last - shortestSeconds), last];
 }
