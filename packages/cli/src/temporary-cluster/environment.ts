@@ -1,8 +1,10 @@
 // The variables by which programs find the cluster that is around them.
+import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { withMarks } from '@corral/kit';
 import { besideProxies } from '../context/proxies.js';
 import type { Environment } from '../context/proxies.js';
+import { withEtcdctlInFront } from './etcdctl-in-front.js';
 
 /** `urls` are other ones than those of the members. */
 export async function environmentIn(
@@ -15,6 +17,7 @@ export async function environmentIn(
   const asked = urls ?? members;
   return {
     ...besideProxies(given, cluster.plan, members),
+    ...withEtcdctlInFront(given, join(cluster.folder, 'in-front')),
     ETCD_ENDPOINTS: asked.join(','),
     ...withMarks({ ETCDCTL_ENDPOINTS: asked.join(',') }),
     // Tests that were written for `corral try` ask for it.

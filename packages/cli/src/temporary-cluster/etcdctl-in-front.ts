@@ -1,0 +1,28 @@
+// etcd's own etcdctl refuses a flag beside its variable. A script that gives it ETCD_ENDPOINTS by a flag does not know
+// that Corral has set the variable, too. So a script in front of it takes back what Corral has set, where a flag says it.
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { delimiter, join, resolve } from 'node:path';
+import { findTool, shellWord } from '@corral/kit';
+import type { Environment } from '../context/proxies.js';
+
+const flags = ['endpoints', 'cacert', 'cert', 'key'];
+
+/** A PATH with that script first, in `folder`; nothing where the PATH has no etcdctl. */
+export function withEtcdctlInFront(given: Environment, folder: string): { PATH?: string } {
+  const real = findTool('etcdctl', given, []);
+  if (real === undefined) return {};
+  const script = join(folder, 'etcdctl');
+  if (!existsSync(script)) {
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(script, scriptFor(resolve(real)), { mode: 0o755 });
+  }
+  return { PATH: `${folder}${delimiter}${given['PATH'] ?? ''}` };
+}
+
+function scriptFor(real: string): string {
+  const cases = flags.map((flag) => {
+    const name = `ETCDCTL_${flag.toUpperCase()}`;
+    return `  --${flag} | --${flag}=*) [ "$${name}" != "$CORRAL_${name}" ] || unset ${name} ;;\n`;
+  });
+  return `#!/bin/sh\nfor word; do case $word in\n  --) break ;;\n${cases.join('')}esac; done\nexec ${shellWord(real)} "$@"\n`;
+}
