@@ -32,10 +32,12 @@ it('the verdict of up counts what failed', async () => {
 
   const size = ['--central', '1', '--workers', '0', '--cloud-config', `central=${file}`];
   const up = await corral('up', 'part', ...size);
+  const strict = await corral('up', 'part', ...size, '--strict');
   const down = await corral('down', 'part');
 
   expect(up.stdout).toMatch(/^Ready in .*, but 2 parts of its cloud-configs failed\.\n/);
   expect(up.stdout).toContain("group 'nobodies' does not exist");
   expect(up.stdout).toMatch(/n1 {2}backup\.timer {2}failed/);
-  expect([up.code, down.code]).toEqual([0, 0]);
+  expect(strict.stderr).toMatch(/2 parts of the cloud-configs failed[^]*n1 +backup\.timer/);
+  expect([up.code, strict.code, down.code]).toEqual([0, 8, 0]);
 });

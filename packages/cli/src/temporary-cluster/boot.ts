@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { Cluster } from '@corral/cluster';
 import { ClusterError, findTool, shellWord } from '@corral/kit';
 import type { Context } from '../context/context.js';
+import { tell } from '../context/context.js';
 import { withUsersPath } from '../context/users-path.js';
 import type { CommonOptions } from '../options/forms.js';
 import { failoverNamed, progressOf, readSettings, storeOf, whole } from '../options/options.js';
@@ -94,7 +95,16 @@ export async function bootTemporaryCluster(
     context,
     `corral ${what}`,
   );
-  return Cluster.up({ home, environment, signal, spec, onProgress: progress.on }).finally(() =>
-    progress.close(),
-  );
+  const cluster = await Cluster.up({
+    home,
+    environment,
+    signal,
+    spec,
+    onProgress: progress.on,
+  }).finally(() => progress.close());
+  const { etcd } = cluster.plan;
+  if (etcd !== undefined && flags.quiet !== true) {
+    tell(context, `corral: the members run etcd ${etcd.version}, ${etcd.file}\n`);
+  }
+  return cluster;
 }

@@ -111,6 +111,7 @@ function addUp(program: Command, context: Context): void {
         'wait; quick: as little as can be (etcd unless told otherwise)',
     )
     .option('--ignore-unknown', 'unknown keys in a cloud-config are warnings')
+    .option('--strict', 'end with 8 when parts of a cloud-config failed; the cluster stays')
     .option('--recreate', 'remove a cluster of this name first, with its data')
     .option('--no-pull', 'ask no registry for the image of container nodes')
     .option('--keep-on-failure', 'leave what was made when the boot fails, to look at it')

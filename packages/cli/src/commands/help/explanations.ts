@@ -116,7 +116,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   E_DOCKER_OLD: {
     exitCode: 5,
     means: 'The Docker engine is too old to run systemd in a container without --privileged.',
-    when: 'Its API is older than 1.41 (engine 20.10), the first with private cgroup namespaces.',
+    when: 'Its API is older than 1.41 (engine 20.10), the first with private cgroup namespaces, or DOCKER_API_VERSION names one that the engine does not speak.',
     todo: ['upgrade the engine', 'corral up --runtime process  # needs no engine'],
   },
   E_IMAGE_MISSING: {

@@ -38,7 +38,7 @@ export async function runVersion(flags: CommonOptions, context: Context): Promis
   if (form !== 'table') await printObject(context, form, facts);
   else {
     const { corral, etcd, etcd3, node } = facts;
-    show(context, `corral ${corral} (etcd2 ${etcd}, etcd ${etcd3}, node ${node})\n`);
+    show(context, `corral ${corral} (etcd ${etcd3}, etcd2 ${etcd}, node ${node})\n`);
   }
 }
 

@@ -45,6 +45,7 @@ export type UpFlags = CommonOptions &
     readonly pull?: boolean;
     readonly timeout?: string;
     readonly dryRun?: boolean;
+    readonly strict?: boolean;
     readonly yes?: boolean;
     readonly input: boolean;
   };
@@ -85,8 +86,9 @@ export async function runUp(
   const { cluster, was } = await boot(spec, kept !== undefined, flags, context);
   // Nodes tell of their units when they come up. Later that costs a program in each container.
   const isTold = was !== 'running' || runtime === 'process';
-  const units = form !== 'table' || flags.verbose === true || isTold;
+  const units = form !== 'table' || flags.verbose === true || flags.strict === true || isTold;
   const status = await cluster.status({ units, asTold: was !== 'running' });
+  if (flags.strict === true) refuseFailedParts(status);
   if (form !== 'table') return printObject(context, form, status);
   const seconds = ((performance.now() - begun) / 1000).toFixed(1);
   const done = { absent: 'Ready in', stopped: 'Started in', running: 'Unchanged,' }[was];
@@ -245,14 +247,34 @@ function verdict(status: ClusterStatus): string {
     : `State: ${status.state}${but}.`;
 }
 
-/** Counts what was asked for and is not there; the reasons come below. */
-function failures({ nodes }: ClusterStatus): string {
-  const failed = nodes
+/** What was asked for and is not there, each with its node and the reason. */
+function failedParts({ nodes }: ClusterStatus): readonly string[] {
+  return nodes
     .filter(({ state }) => state === 'running')
-    .flatMap(({ units, warnings = [] }) => [
-      ...units.filter(({ state }) => state === 'failed'),
-      ...warnings,
-    ]);
+    .flatMap(({ name, units, warnings = [] }) =>
+      [
+        ...units.flatMap((unit) =>
+          unit.state === 'failed' ? `${unit.name}: ${unit.reason ?? 'failed'}` : [],
+        ),
+        ...warnings,
+      ].map((text) => `${name}  ${text}`),
+    );
+}
+
+/** Throws ClusterError E_CLOUD_CONFIG. */
+function refuseFailedParts(status: ClusterStatus): void {
+  const failed = failedParts(status);
+  if (failed.length === 0) return;
+  const lines = failed.map((part) => `\n  ${part}`).join('');
+  const message = `"${status.name}" runs, but ${counted(failed.length, 'part')} of the cloud-configs failed:${lines}`;
+  throw new ClusterError('E_CLOUD_CONFIG', message, {
+    remedies: [`corral status${nameFlag(status.name)}`],
+  });
+}
+
+/** Counts them; the reasons come below. */
+function failures(status: ClusterStatus): string {
+  const failed = failedParts(status);
   return failed.length === 0
     ? ''
     : `, but ${counted(failed.length, 'part')} of its cloud-configs failed`;
@@ -268,11 +290,13 @@ function hints(cluster: Cluster, status: ClusterStatus, { environment }: Context
     ? `eval "$(corral env${n})" && docker ps`
     : `corral fault kill leader${n}`;
   const page = cluster.pageUrl;
+  const { etcd } = cluster.plan;
   const hasV3 = servesV3(cluster.plan);
   const hidden = newExceptions(environment, cluster.plan).length > 0;
   const write = hasV3 ? 'put hello world' : 'set /hello world';
   return (
     `  store  ${urls}\n` +
+    (etcd === undefined ? '' : `  etcd   ${etcd.version}, ${etcd.file}\n`) +
     (status.data === undefined ? '' : `  data   ${describeData(status.data)}\n`) +
     (hasV3 ? '' : `  api    etcd's v2 API alone; v3, too: ${enableV3Command(status.name)}\n`) +
     (page === undefined ? '' : `  page   ${page}\n`) +
