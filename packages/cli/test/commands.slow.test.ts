@@ -240,7 +240,7 @@ describe('working with it', () => {
     const { stdout } = await corral('version');
 
     expect((await corral('--version')).stdout).toBe(stdout);
-    expect(stdout).toMatch(/^corral 0\.2\.0 \(etcd2 2\.3\.8, etcd 3\.6\.14, node 2\d\./);
+    expect(stdout).toMatch(/^corral 0\.2\.0 \(etcd 3\.6\.14, etcd2 2\.3\.8, node 2\d\./);
   });
 });
 
@@ -430,7 +430,7 @@ describe('breaking and mending', () => {
   it('unknown nodes, links and durations are refused with what would do', async () => {
     const node = await corral('fault', 'kill', 'node2');
     const near = await corral('fault', 'kill', 'n02');
-    const link = await corral('fault', 'slow', 'n1', '--delay', '10ms');
+    const link = await corral('fault', 'slow', 'n1:', '--delay', '10ms');
     const time = await corral('fault', 'pause', 'n1', '--for', 'long');
     const never = await corral('fault', 'pause', 'n1', '--for', '0s');
     const groups = await corral('fault', 'partition', '/', 'n1');
@@ -444,7 +444,7 @@ describe('breaking and mending', () => {
     );
     expect(near.stderr).toContain('Did you mean n2?');
     expect([link.code, time.code, groups.code, what.code]).toEqual([2, 2, 2, 2]);
-    expect(link.stderr).toContain('n1 is no link: give FROM:TO, for instance n1:n3');
+    expect(link.stderr).toContain('n1: is no link: give FROM:TO, for instance n1:n3');
     expect(never.code).toBe(2);
     expect(both.stderr).toContain('n2 cannot be on both sides of a partition');
     expect(never.stderr).toContain('--for 0s: more than nothing is needed');

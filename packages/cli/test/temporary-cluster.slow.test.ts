@@ -1,4 +1,6 @@
 // `corral run`: a cluster around a command, from its first variable to the story of its failure.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster } from '@corral/cluster';
 import { readPlannedFault } from '../src/commands/run/planned-fault.js';
@@ -10,6 +12,7 @@ import type { ClusterEvent } from '@corral/cluster';
 
 const home = newHome(afterAll);
 const environment = { PATH: process.env['PATH'] ?? '' };
+const bin = `CORRAL_HOME=${home} ${join(import.meta.dirname, '../bin/corral')}`;
 const small = ['run', '--central', '1'];
 
 function corral(...words: readonly string[]): Promise<Ran> {
@@ -57,7 +60,7 @@ describe('corral run', () => {
 
   it('repeats with an empty store, each time with a fault at another time', async () => {
     const script =
-      'curl -sf "$CORRAL_URL/v2/keys/left" && exit 1; curl -s -XPUT "$CORRAL_URL/v2/keys/left" -dvalue=1; sleep 0.2';
+      'curl -sf "$CORRAL_URL/v2/keys/left" && exit 1; curl -s -XPUT "$CORRAL_URL/v2/keys/left" -dvalue=1; sleep 1';
     const options = ['--repeat', '3', '--seed', '5', '--fault', 'pause n1 --for 100ms'];
     const { code, stderr } = await corral(...small, ...options, '--', 'sh', '-c', script);
 
@@ -93,18 +96,57 @@ describe('corral run', () => {
     expect(code).toBe(0);
   });
 
-  it('does not run the command for a fault at a node that is not there', async () => {
-    const { code, stdout } = await corral(...small, '--fault', 'kill n9 @0s', '--', 'echo', 'ran');
+  it.each([
+    ['kill n9', 3],
+    ['partition n1 / n9', 3],
+    ['slow client:n1', 2],
+    ['pause n1 --for soon', 2],
+    ['drop client:n1', 5],
+  ])('does not run the command for the fault %s, which cannot be', async (fault, code) => {
+    const ran = await corral(...small, '--fault', `${fault} @1s`, '--', 'echo', 'ran');
 
-    expect([code, stdout]).toEqual([3, '']);
+    expect(ran.stderr).toContain(`corral: no fault "${fault}"`);
+    expect([ran.code, ran.stdout]).toEqual([code, '']);
   });
 
-  it('has not passed where a fault could not be caused', async () => {
-    const fault = ['--fault', 'partition n1 / n9 @0s'];
-    const { code, stderr } = await corral(...small, ...fault, '--', 'sleep', '1');
+  it('counts no run that ended before its fault', async () => {
+    // The first two runs end at once, the third one when the store is gone.
+    const script =
+      'echo >>runs; [ "$(wc -l <runs)" -lt 3 ] || while curl -so /dev/null "$CORRAL_URL"; do :; done';
+    const options = ['--repeat', '3', '--fault', 'kill n1 @1s'];
+    const { code, stderr } = await corral(...small, ...options, '--', 'sh', '-c', script);
 
-    expect(stderr).toContain('corral: no fault "partition n1 / n9"');
-    expect(code).toBe(3);
+    expect(stderr).toBe('corral: passed 3 of 3; 2 more ended before any fault came\n');
+    expect(readFileSync(join(home, 'runs'), 'utf8')).toHaveLength(5);
+    expect(code).toBe(0);
+  });
+
+  it('breaks all links of the client at once, and returns from a fault at once where that is asked for', async () => {
+    const script = `${bin} fault slow client --delay 1ms; ${bin} fault kill leader --no-wait -o json`;
+    const { code, stdout } = await corral('run', '--', 'sh', '-c', script);
+
+    expect(stdout).toContain('client -> n1,n2,n3 slowed: 1ms');
+    expect(JSON.parse(stdout.slice(stdout.indexOf('{')))).toMatchObject({
+      state: expect.not.stringMatching('healthy') as string,
+    });
+    expect(code).toBe(0);
+  });
+
+  it("lets the machine's etcdctl take the addresses by a flag, and without one", async () => {
+    // As etcd's own, it refuses a flag beside its variable.
+    const real =
+      '#!/bin/sh\ncase "$1:${ETCDCTL_ENDPOINTS:+set}" in --endpoints*:set | put:) exit 1 ;; esac';
+    mkdirSync(join(home, 'bin'));
+    writeFileSync(join(home, 'bin/etcdctl'), real, { mode: 0o755 });
+    const script = 'etcdctl --endpoints "$ETCD_ENDPOINTS" put a 1 && etcdctl put a 1';
+    const PATH = `${join(home, 'bin')}:${environment.PATH}`;
+
+    const { code } = await inProcess([...small, '--', 'sh', '-c', script], {
+      home,
+      environment: { PATH },
+    });
+
+    expect(code).toBe(0);
   });
 
   it.each([

@@ -5,6 +5,7 @@ export { chooseRuntime } from './nodes/choose.js';
 export type { ChosenRuntime } from './nodes/choose.js';
 export { notEnding } from './client/keeper-link.js';
 export { killAsLeader } from './keeper/controller/kill-as-leader.js';
+export { linksOfMembers } from './keeper/controller/leaderless.js';
 export { collectGarbage } from './client/leftovers.js';
 export type { Garbage } from './client/leftovers.js';
 export type { MeantCluster } from './client/unknown-cluster.js';

@@ -1,5 +1,5 @@
 // fault: break things and mend them. The words of the command line are in tree/fault.ts.
-import { age, nameFlag } from '@corral/cluster';
+import { age, linksOfMembers, nameFlag } from '@corral/cluster';
 import type { Cluster, ClusterStatus, FaultOptions } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
@@ -25,6 +25,10 @@ export type FaultFlags = CommonOptions & {
   readonly rate?: string;
   readonly loss?: string;
   readonly all?: boolean;
+  /** False: it returns when the fault is in force, whatever the cluster makes of it. */
+  readonly wait?: boolean;
+  /** It only refuses what cannot be, as `corral run` asks before its command starts. */
+  readonly check?: boolean;
 };
 
 export async function breakNode(
@@ -35,6 +39,7 @@ export async function breakNode(
 ): Promise<void> {
   const cluster = await openCluster(undefined, flags, context);
   if (kind !== 'pause' && target === 'discovery') {
+    if (isCheck(flags)) return;
     await cluster.inject({ kind: 'discovery' }, { forMs: healAfter(flags.for) });
     await report(cluster, await cluster.status(), 'discovery is gone', flags, context);
     return;
@@ -47,6 +52,12 @@ export async function breakNode(
     lost: node.name,
     losesLeader: node.raft?.role === 'leader',
   });
+}
+
+/** Throws UsageError for a wrong --for, which is the last word to be read. */
+function isCheck(flags: FaultFlags): boolean {
+  healAfter(flags.for);
+  return flags.check === true;
 }
 
 /** Undefined is never; a fault that would be over at once is a mistake. */
@@ -120,6 +131,8 @@ export async function isolate(target: string, flags: FaultFlags, context: Contex
 
 export async function loseLeader(flags: FaultFlags, context: Context): Promise<void> {
   const cluster = await openCluster(undefined, flags, context);
+  linksOfMembers(cluster.plan);
+  if (isCheck(flags)) return;
   const inject = (options: FaultOptions) => cluster.loseLeader(options);
   const { status, ended } = await injected(cluster, flags, context, { inject });
   const { leader } = status;
@@ -146,21 +159,26 @@ export async function breakLink(
     throw new UsageError('slow by what? Give --delay, --jitter or --rate');
   }
   const cluster = await openCluster(undefined, flags, context);
-  const link = await readLink(cluster, text);
-  const spec = readFault({ kind, links: [link], ...Object.fromEntries(amounts) });
-  const where = `${link.from} -> ${link.to}`;
+  const links = await readLinks(cluster, text);
+  const spec = readFault({ kind, links, ...Object.fromEntries(amounts) });
+  const where = `${links[0]?.from ?? ''} -> ${links.map(({ to }) => to).join(',')}`;
   if (amounts.length === 0) {
     await strike(cluster, flags, context, {
       inject: (options) => cluster.inject(spec, options),
       what: `${where} ${linkFaults[kind].past}`,
     });
-    tellBypass(cluster, [link], context);
+    tellBypass(cluster, links, context);
     return;
   }
-  await cluster.inject(spec, { forMs: healAfter(flags.for) });
+  const record = await cluster.inject(spec, { forMs: healAfter(flags.for) });
+  if (flags.check === true) {
+    // Only the runtime knows whether it can, so it was asked.
+    if (record !== undefined) await cluster.heal({ id: record.id });
+    return;
+  }
   const what = kind === 'drop' ? `loses ${given} of its packets` : `slowed: ${given}`;
   await report(cluster, await cluster.status(), `${where} ${what}`, flags, context);
-  tellBypass(cluster, [link], context);
+  tellBypass(cluster, links, context);
 }
 
 /** Throws UsageError. */
@@ -183,7 +201,10 @@ export async function heal(
     throw new UsageError('heal what? Give a node, the number of a fault, or --all');
   }
   const cluster = await openCluster(undefined, flags, context);
+  // The fault of that number may be yet to come.
+  if (flags.check === true && /^#?\d+$/.test(target ?? '')) return;
   const what = await healTarget(cluster, target);
+  if (flags.check === true) return;
   const isBroken = (await cluster.faults()).length > 0;
   const status = await settled(flags, context, async () => {
     await cluster.heal(what);
@@ -220,9 +241,11 @@ async function strike(
   context: Context,
   fault: Strike & { readonly what: string; readonly losesLeader?: boolean },
 ): Promise<void> {
+  if (isCheck(flags)) return;
   const begun = performance.now();
   const { status, ended } = await injected(cluster, flags, context, fault);
-  const next = fault.losesLeader === true ? succession(status, begun, fault.lost) : '';
+  const next =
+    fault.losesLeader === true && flags.wait !== false ? succession(status, begun, fault.lost) : '';
   await report(cluster, status, `${fault.what}${next}${ended}`, flags, context);
 }
 
@@ -240,6 +263,7 @@ async function injected(
   let ended = '';
   const status = await settled(flags, context, async () => {
     const record = await inject({ forMs });
+    if (flags.wait === false) return cluster.status();
     const until = record?.until ?? null;
     const leftMs = until === null ? settleMs : Date.parse(until) - systemClock.wallTime();
     const seen = await cluster.settle({
@@ -295,17 +319,19 @@ export async function runFaultList(
   show(context, `${table([head, ...rows])}\n`);
 }
 
-/** `n1:n3`, by names or roles. */
-async function readLink(cluster: Cluster, text: string): Promise<LinkName> {
-  const [from, to, extra] = text.split(':');
-  if (from === undefined || to === undefined || extra !== undefined) {
+/** `n1:n3`, by names or roles; `client` alone means its links to all nodes, and so does a node. */
+async function readLinks(cluster: Cluster, text: string): Promise<readonly LinkName[]> {
+  const [first = '', second, extra] = text.split(':');
+  if (extra !== undefined || first === '' || second === '') {
     throw new UsageError(`${text} is no link: give FROM:TO, for instance n1:n3`);
   }
-  const link = {
-    from: await cluster.linkEnd(from),
-    to: await cluster.linkEnd(to),
-  };
-  if (link.from !== link.to) return link;
+  const from = await cluster.linkEnd(first);
+  const ends =
+    second === undefined
+      ? cluster.plan.nodes.map(({ name }) => name)
+      : [await cluster.linkEnd(second)];
+  const links = ends.filter((to) => to !== from).map((to) => ({ from, to }));
+  if (links.length > 0) return links;
   throw new UsageError(`${text}: a link has two different ends`);
 }
 

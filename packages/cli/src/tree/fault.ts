@@ -7,6 +7,7 @@ import {
   nodeFaults,
   wholeFaults,
 } from '@corral/trials/faults';
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { FaultFlags } from '../commands/fault.js';
 import type { Context } from '../context/context.js';
@@ -22,8 +23,8 @@ export function addFaults(program: Command, context: Context): void {
       'after',
       `
 Targets are node names or roles: leader, follower, worker, any; discovery can be killed and stopped,
-too. Links are FROM:TO and mean what travels from the one to the other. One end may be client: the
-programs of this machine that use the addresses of "corral env".
+too. Links are FROM:TO and mean what travels from the one to the other; FROM alone means all of its
+links. One end may be client: the programs of this machine that use the addresses of "corral env".
 With plain processes a cut stalls the bytes of a link, and a connection dialled during a cut is
 silent. Lost packets cannot be imitated: drop says so. Programs of other make dial nodes directly
 and do not notice what is done to links.
@@ -80,7 +81,7 @@ function addLinkFaults(fault: Command, context: Context): void {
       command.option(`--${flag} <${value}>`, text, usual);
     }
     // A reset is over at once.
-    (kind === 'reset' ? addOutput(addName(command)) : timed(command)).action(
+    (kind === 'reset' ? checked(command) : timed(command)).action(
       async (link: string, flags: FaultFlags) =>
         (await load()).breakLink(kind, link, flags, context),
     );
@@ -98,14 +99,12 @@ function addRefused(fault: Command, context: Context): void {
 }
 
 function addHealing(fault: Command, context: Context): void {
-  addOutput(
-    addName(
-      fault
-        .command('heal')
-        .description('undo faults; killed and paused nodes come back')
-        .argument('[target]', 'a node, or the number of a fault')
-        .option('--all', 'everything'),
-    ),
+  checked(
+    fault
+      .command('heal')
+      .description('undo faults; killed and paused nodes come back')
+      .argument('[target]', 'a node, or the number of a fault')
+      .option('--all', 'everything'),
   ).action(async (target: string | undefined, flags: FaultFlags) =>
     (await load()).heal(target, flags, context),
   );
@@ -116,5 +115,11 @@ function addHealing(fault: Command, context: Context): void {
 }
 
 function timed(command: Command): Command {
-  return addOutput(addName(command)).option('--for <duration>', 'heal by itself after this time');
+  return checked(command)
+    .option('--for <duration>', 'heal by itself after this time')
+    .option('--no-wait', 'return as soon as it is in force, not after the next election');
+}
+
+function checked(command: Command): Command {
+  return addOutput(addName(command)).addOption(new Option('--check').hideHelp());
 }

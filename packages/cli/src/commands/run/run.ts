@@ -3,7 +3,6 @@ import { randomInt } from 'node:crypto';
 import { runHere } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { ClusterError, seededPrng, shellWord, systemClock } from '@corral/kit';
-import { nodeFaultKinds } from '@corral/trials/faults';
 import type { Context } from '../../context/context.js';
 import { tell } from '../../context/context.js';
 import { withUsersPath } from '../../context/users-path.js';
@@ -46,6 +45,8 @@ type Stage = {
 const interrupted = 130;
 /** Events may have come long before the end. */
 const linesMax = 2_000;
+/** The first runs that end too soon tell chance how long a run is. */
+const chancesMore = 3;
 
 /** Gives the exit code of the command: of the first run that failed, else 0. */
 export async function runCommand(
@@ -64,7 +65,11 @@ export async function runCommand(
   const cluster = await bootTemporaryCluster('run', flags, context);
   let around: Surroundings | undefined;
   try {
-    for (const { words } of faults) await findTarget(cluster, words);
+    // A fault that cannot be is no reason to run tests first.
+    for (const { words } of faults) {
+      const code = await causeFault({ cluster, context, corral }, words, '--check');
+      if (code !== 0) return code;
+    }
     around = await surround(cluster);
     const stage = { cluster, command, flags, context, corral, around };
     return await runAll(stage, faults, { repeat, seed });
@@ -92,12 +97,6 @@ async function surroundingsFor(
   };
 }
 
-/** A name that no node has is no reason to run tests first. Throws ClusterError E_UNKNOWN_NODE. */
-async function findTarget(cluster: Cluster, [kind, target]: readonly string[]): Promise<void> {
-  if (target === undefined || target === 'discovery') return;
-  if (nodeFaultKinds.some((one) => one === kind)) await cluster.resolve(target, { units: false });
-}
-
 async function runAll(
   stage: Stage,
   faults: readonly PlannedFault[],
@@ -106,9 +105,7 @@ async function runAll(
   const { around, flags, context } = stage;
   const prng = seededPrng(seed);
   const isByChance = faults.some(({ atMs }) => atMs === undefined);
-  let lengthMs = 0;
-  let struck = 0;
-  let unharmed = 0;
+  let lengthMs = Infinity;
   if (isByChance) {
     const plain = await runOnce(stage, []);
     lengthMs = plain.lengthMs;
@@ -117,29 +114,39 @@ async function runAll(
       tell(context, `corral: passed without a fault in ${seconds(lengthMs)}; seed ${seed}\n`);
     }
   }
-  for (let count = 1; count <= repeat && !context.signal.aborted; count += 1) {
-    if (count > 1 || isByChance) await around.reset();
+  let passed = 0;
+  // Runs that no fault has met show nothing, and do not count.
+  let unharmed = 0;
+  while (passed < repeat && !context.signal.aborted) {
+    if (passed + unharmed > 0 || isByChance) await around.reset();
     const run = await runOnce(stage, timed(faults, lengthMs, prng));
-    const which = repeat === 1 ? '' : `in run ${count} of ${repeat}`;
+    const which = repeat === 1 ? '' : `in run ${passed + 1} of ${repeat}`;
     if (run.code === interrupted) return run.code;
     if (run.code !== 0) return tellFailure(stage, run, which);
     if (run.refused !== 0) return run.refused;
-    struck += run.faults.length - run.late.length;
-    if (run.late.length === run.faults.length) unharmed += 1;
-    lengthMs = Math.max(lengthMs, run.lengthMs);
-    if (struck === 0) continue;
+    if (faults.length > 0 && !wasMet(run)) {
+      unharmed += 1;
+      // The first run is the slowest one where it compiles.
+      lengthMs = Math.min(lengthMs, run.lengthMs);
+      if (unharmed < repeat + (isByChance ? chancesMore : 0)) continue;
+      throw untested(stage, faults, { repeat, lengthMs });
+    }
+    passed += 1;
     for (const { words } of run.late) {
       tell(context, `corral: the command ended before the fault came: ${words.join(' ')}\n`);
     }
   }
   if (context.signal.aborted) return interrupted;
-  if (faults.length > 0 && struck === 0) throw untested(stage, faults, { repeat, lengthMs });
   if (repeat > 1 && flags.quiet !== true) {
-    const isIdle = faults.length > 0 && unharmed > 0;
-    const late = isIdle ? `, in ${unharmed} of them before any fault came` : '';
-    tell(context, `corral: passed ${repeat} of ${repeat}${late}\n`);
+    const more = unharmed > 0 ? `; ${unharmed} more ended before any fault came` : '';
+    tell(context, `corral: passed ${repeat} of ${repeat}${more}\n`);
   }
   return 0;
+}
+
+/** A fault was in force before the command ended. */
+function wasMet({ from, lengthMs, events }: Ended): boolean {
+  return events.some(({ kind, at }) => kind === 'fault' && at <= from + lengthMs);
 }
 
 /** A command that passed without its faults has shown nothing. */
@@ -204,7 +211,7 @@ async function runOnce(stage: Stage, faults: readonly Required<PlannedFault>[]):
 }
 
 async function breakMeanwhile(
-  { cluster, context, corral }: Stage,
+  stage: Stage,
   faults: readonly Required<PlannedFault>[],
   signal: AbortSignal,
 ): Promise<Pick<Ended, 'late' | 'refused'>> {
@@ -216,16 +223,24 @@ async function breakMeanwhile(
       () => false,
     );
     if (!isTime) return { late: faults.slice(i), refused };
-    let said = '';
-    const streams = { stdout: () => undefined, stderr: (text: string) => void (said += text) };
-    const code = await corral(['fault', ...words, '-q', '-n', cluster.name], {
-      ...context,
-      streams,
-    });
-    if (code !== 0) tell(context, `corral: no fault "${words.join(' ')}": ${said}`);
+    const code = await causeFault(stage, words);
     refused ||= code;
   }
   return { late: [], refused };
+}
+
+/** Gives the exit code of `corral fault`, and tells why where that is not 0. */
+async function causeFault(
+  { cluster, context, corral }: Pick<Stage, 'cluster' | 'context' | 'corral'>,
+  words: readonly string[],
+  ...more: readonly string[]
+): Promise<number> {
+  let said = '';
+  const streams = { stdout: () => undefined, stderr: (text: string) => void (said += text) };
+  const line = ['fault', ...words, ...more, '-q', '-n', cluster.name];
+  const code = await corral(line, { ...context, streams });
+  if (code !== 0) tell(context, `corral: no fault "${words.join(' ')}": ${said}`);
+  return code;
 }
 
 function tellFailure({ command, flags, context }: Stage, run: Ended, which: string): number {
