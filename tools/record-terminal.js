@@ -9,10 +9,10 @@ import { Screen, svgOf } from './terminal-svg.js';
 /** @typedef {import('./terminal-svg.js').Frame} Frame */
 
 const commands = [
-  'npx corral up',
-  'npx corral fault kill leader',
-  'npx corral etcdctl put hello world',
-  'npx corral fault heal --all',
+  'corral up',
+  'corral fault kill leader',
+  'corral etcdctl put hello world',
+  'corral fault heal --all',
 ];
 const [columns, height] = [92, 26];
 /** Typing, and reading what a command said, in the recording; the commands take the time that they took. */
@@ -44,10 +44,10 @@ function run(command) {
   const { CI: _, NO_COLOR: __, ...environment } = process.env;
   const own = {
     CORRAL_HOME: home,
+    PATH: `${environment['PATH']}:${join(root, 'node_modules/.bin')}`,
     CORRAL_RUNTIME: 'process',
     TERM: 'xterm',
     LC_ALL: 'C.UTF-8',
-    npm_config_progress: 'false',
   };
   const child = spawn('script', words, {
     cwd: root,
@@ -83,6 +83,6 @@ try {
   writeFileSync(join(root, 'docs/recording.svg'), svgOf(frames, options));
 } finally {
   // Not part of the recording, which is written.
-  await run('npx corral down --all --yes');
+  await run('corral down --all --yes');
   rmSync(home, { recursive: true, force: true });
 }
