@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Publishes one part of a release. Runs of GitHub Actions for a tag such as v0.2.0 call it (.github/workflows/release.yml):
+#   publish.sh name       checks that npm will take the package, before anything is published
 #   publish.sh archives   makes them, and a release on GitHub that has them
 #   publish.sh image      makes the image of a cluster for this machine's processor, and pushes it to ghcr.io
 #   publish.sh images     joins those of all processors under one name
@@ -7,25 +8,49 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+# The name on npm, where `corral` is another project's. The command, tarballs and git URLs keep the name `corral`.
+npm_name=corral-cluster
+
 version=$(sed -n 's/^  "version": "\(.*\)",$/\1/p' package.json)
 if [ "${GITHUB_REF_NAME-}" != "v$version" ]; then
   echo "package.json has the version $version, and the tag is ${GITHUB_REF_NAME-missing}" >&2
   exit 1
 fi
 image=ghcr.io/${GITHUB_REPOSITORY,,}/cluster
+repository=git+https://github.com/$GITHUB_REPOSITORY.git
+
+fail() {
+  echo "$*" >&2
+  exit 1
+}
+
+check_name() {
+  local answer versions
+  if ! answer=$(npm view "$npm_name" repository.url --loglevel=error 2>&1); then
+    [[ $answer == *E404* ]] || fail "$answer"
+    return
+  fi
+  [[ ${answer,,} == *"${repository,,}"* ]] ||
+    fail "$npm_name on npm is another project's (${answer:-no repository}): change npm_name in tools/publish.sh"
+  versions=$(npm view "$npm_name" versions --json)
+  [[ $versions != *"\"$version\""* ]] || fail "$npm_name on npm has the version $version already"
+}
 
 log_in() {
   docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
 }
 
 case "${1-}" in
+  name)
+    check_name
+    ;;
   archives)
     npm run release
     gh release create "v$version" --verify-tag --generate-notes release/corral-"$version"-*.tar.xz
     ;;
   image)
     log_in
-    npx corral image build cluster
+    npx --no-install corral image build cluster
     docker tag corral/cluster "$image:$version-$(uname -m)"
     docker push "$image:$version-$(uname -m)"
     ;;
@@ -36,12 +61,12 @@ case "${1-}" in
     ;;
   package)
     # npm compares it with the place that the provenance names.
-    npm pkg set "repository.url=git+https://github.com/$GITHUB_REPOSITORY.git"
+    npm pkg set "name=$npm_name" "repository.url=$repository"
     npm pkg delete private
     npm publish --provenance --access public
     ;;
   *)
-    echo "usage: $0 archives|image|images|package" >&2
+    echo "usage: $0 name|archives|image|images|package" >&2
     exit 2
     ;;
 esac

@@ -63,15 +63,15 @@ describe.each(readdirSync(folder))('%s', (name) => {
   });
 });
 
-/** Gives the programs that it calls, a line each. */
+/** Gives the programs that it calls, a line each. `view` is a script that answers for `npm view`. */
 function publish(
   part: string,
-  tag = `v${version}`,
-): { readonly code: number; readonly calls: string } {
+  { tag = `v${version}`, view = '' } = {},
+): { readonly code: number; readonly calls: string; readonly said: string } {
   const place = mkdtempSync(join(tmpdir(), 'corral-publish-'));
   onTestFinished(() => rmSync(place, { recursive: true, force: true }));
   for (const program of ['docker', 'gh', 'npm', 'npx']) {
-    const stub = '#!/bin/sh\necho "$(basename "$0") $*"\n';
+    const stub = `#!/bin/sh\nif [ "$1" = view ]; then\n${view}\nexit; fi\necho "$(basename "$0") $*"\n`;
     writeFileSync(join(place, program), stub, { mode: 0o755 });
   }
   const env = {
@@ -82,18 +82,49 @@ function publish(
     GH_TOKEN: 't',
   };
   const ran = spawnSync(join(top, 'tools/publish.sh'), [part], { env, encoding: 'utf8' });
-  return { code: ran.status ?? -1, calls: ran.stdout };
+  return { code: ran.status ?? -1, calls: ran.stdout, said: ran.stderr };
 }
+
+const onNpm = (url: string, versions = '0.0.1'): string =>
+  `if [ "$3" = versions ]; then echo '["${versions}"]'; else echo '${url}'; fi`;
+const ours = 'git+https://github.com/some/corral.git';
+const refusing = (code: string): string => `echo 'npm error code ${code}' >&2; exit 1`;
+const release = readFileSync(join(folder, 'release.yml'), 'utf8');
+
+/** The text of a job of the release. */
+function jobOf(name: string): string {
+  return new RegExp(`^  ${name}:\n(    .*\n)+`, 'm').exec(release)?.[0] ?? '';
+}
+
+it('a release publishes nothing before the name on npm is checked', () => {
+  expect(jobOf('name')).toContain('run: tools/publish.sh name\n');
+  for (const job of ['archives', 'image']) expect(jobOf(job)).toContain('needs: name\n');
+});
 
 describe('publish.sh', () => {
   it('publishes nothing under a tag that is not the version', () => {
-    expect(publish('package', 'v0.0.1')).toEqual({ code: 1, calls: '' });
+    expect(publish('package', { tag: 'v0.0.1' })).toMatchObject({ code: 1, calls: '' });
+  });
+
+  it.each([
+    ['is of this repository', onNpm(ours), 0, /^$/],
+    ['is free', refusing('E404'), 0, /^$/],
+    ['is of another', onNpm('git://github.com/other/corral.git'), 1, /another project.*npm_name/],
+    ['names no repository', onNpm(''), 1, /another project/],
+    ['has this version', onNpm(ours, version), 1, /has the version .* already/],
+    ['cannot be asked for', refusing('E503'), 1, /E503/],
+  ])('knows a name on npm that %s', (_, view, code, said) => {
+    expect(publish('name', { view })).toEqual({
+      code,
+      calls: '',
+      said: expect.stringMatching(said) as string,
+    });
   });
 
   it('publishes the package from the place that its provenance names', () => {
-    expect(publish('package')).toEqual({
+    expect(publish('package')).toMatchObject({
       code: 0,
-      calls: `npm pkg set repository.url=git+https://github.com/Some/Corral.git
+      calls: `npm pkg set name=corral-cluster repository.url=git+https://github.com/Some/Corral.git
 npm pkg delete private
 npm publish --provenance --access public
 `,

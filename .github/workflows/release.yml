@@ -5,7 +5,13 @@ on:
 permissions:
   contents: read
 jobs:
+  name:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v5
+      - run: tools/publish.sh name
   archives:
+    needs: name
     runs-on: ubuntu-24.04
     permissions:
       contents: write
@@ -19,6 +25,7 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
   image:
+    needs: name
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]

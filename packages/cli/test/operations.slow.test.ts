@@ -113,9 +113,7 @@ it('an export names the command that makes its image', async () => {
   const { stdout, stderr } = await corral('export', 'compose', 'ops');
 
   const [, image] = /^ {2}image: (\S+)$/m.exec(stdout)!;
-  expect(stderr).toContain(
-    `${image}: no registry has it; make it by "npx corral image build etcd2"`,
-  );
+  expect(stderr).toContain(`${image}: no registry has it; make it by "corral image build etcd2"`);
 });
 
 it.each(['corral', 'etcd'])(

@@ -68,7 +68,7 @@ function usage(
       ? [
           '',
           'Make the image, and bring it to each machine:',
-          'npx corral image build etcd2',
+          'corral image build etcd2',
           `docker save ${store.image} | ssh MACHINE docker load`,
         ]
       : []),

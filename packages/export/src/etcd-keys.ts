@@ -14,6 +14,7 @@ export function importUsage(cluster: ExportedCluster, endpoint: string): readonl
     '',
     `When the members run, write the keys of the v2 API${certificateHint(endpoint, flags)}:`,
     command,
+    "This etcdctl is Corral's own, which is in its folder dist/bin.",
   ];
 }
 
@@ -25,7 +26,7 @@ export function copyKeysUsage(cluster: ExportedCluster, endpoint: string): reado
   const mirrored = [
     '',
     `When the members run, copy the keys of the v3 API from "${name}", which has to run, too${certificateHint(endpoint, flags)}:`,
-    `(eval "$(npx corral env -n ${shellWord(name)} --api v3)"; npx etcdctl make-mirror ${endpoint})`,
+    `(eval "$(corral env -n ${shellWord(name)} --api v3)"; etcdctl make-mirror ${endpoint})`,
     'It prints the number of copied keys every 30 seconds. Press Ctrl-C when the number stays the same.',
   ];
   return [...(data?.hasSnapshot === true ? mirrored : []), ...importUsage(cluster, endpoint)];

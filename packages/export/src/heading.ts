@@ -38,6 +38,6 @@ export function describeOmission({ what, why, instead }: Omission): string {
 /** Beside the image in every file for containers. */
 export function imageHint({ store }: ExportedCluster): string {
   return store.kind === 'corral'
-    ? '"npx corral image build etcd2" makes it. For other machines: docker save IMAGE | ssh MACHINE docker load'
+    ? '"corral image build etcd2" makes it. For other machines: docker save IMAGE | ssh MACHINE docker load'
     : 'CHANGE the version for another release of https://github.com/etcd-io/etcd/releases, or the registry.';
 }

@@ -65,5 +65,5 @@ export function importCommand({ data }: ExportedCluster, endpoint: string): stri
   const hidden = data.v2Keys.hidden.flatMap((key) => ['--hidden', key]);
   const file = ['--snap', `${data.folder}/v2-keys.json`];
   const words = ['--no-sync', '--endpoints', endpoint, 'import', ...file, ...hidden];
-  return `npx etcdctl ${words.map(shellWord).join(' ')}`;
+  return `etcdctl ${words.map(shellWord).join(' ')}`;
 }

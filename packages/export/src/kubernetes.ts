@@ -101,7 +101,7 @@ function usage(cluster: ExportedCluster, member: ExportedNode): readonly string[
     ...(cluster.store.kind === 'corral'
       ? [
           '',
-          'Make the image by "npx corral image build etcd2", push it to your registry, and write its name there into',
+          'Make the image by "corral image build etcd2", push it to your registry, and write its name there into',
           'this file.',
         ]
       : []),

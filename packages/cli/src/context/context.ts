@@ -1,8 +1,9 @@
 // What every command gets: streams, environment, where state lives. Commands never touch process.
 import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Ends } from '@corral/cluster';
-import { escapeControls, ownHome } from '@corral/kit';
+import { escapeControls, ownHome, shellWord } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import pc from 'picocolors';
 import { toAscii } from './terminal.js';
@@ -58,7 +59,22 @@ export function tell(context: Context, text: string): void {
 export function pasteable({ environment }: Context, text: string): string {
   const script = environment['npm_lifecycle_script'] ?? '';
   if (!/(^|[\s'"])corral($|[\s'"])/.test(script)) return text;
-  return text.replace(/(?<![\w./@:=-]|npx )corral(?= [a-z])/g, 'npx corral');
+  const npx = npxBefore(environment);
+  // A text may pass twice.
+  return text
+    .split(`${npx}corral`)
+    .map((part) => part.replace(/(?<![\w./@:=-]|npx )corral(?= [a-z])/g, () => `${npx}corral`))
+    .join(`${npx}corral`);
+}
+
+/** Where npx finds no `corral` it fetches the package of that name, which is another project's. */
+function npxBefore(environment: Context['environment']): string {
+  const { npm_config_local_prefix: project, npm_config_package: named } = environment;
+  // npm puts an empty line between the values of a list.
+  if (named) return `npx -p ${named.split('\n\n').map(shellWord).join(' -p ')} `;
+  const has = (path: string): boolean => project !== undefined && existsSync(join(project, path));
+  if (!has('node_modules/.bin/corral')) return '';
+  return has('packages/cli/bin/corral') ? 'npx ' : 'npx --no-install ';
 }
 
 function readable(context: Context, text: string): string {

@@ -1,4 +1,5 @@
 // Command lines as people type them in their first hour: they work, or the answer can be pasted.
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { inProcess, newHome } from '../run.js';
 import type { Ran } from '../run.js';
@@ -179,7 +180,10 @@ describe('down where there is nothing', () => {
 });
 
 describe('a hint can be pasted', () => {
-  const byNpx = { npm_lifecycle_script: "'corral' status" };
+  const byNpx = {
+    npm_lifecycle_script: "'corral' status",
+    npm_config_local_prefix: join(import.meta.dirname, '../../../..'),
+  };
 
   it.each([
     ['by npx', byNpx, 'npx corral ls'],

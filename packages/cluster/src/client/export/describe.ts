@@ -78,7 +78,7 @@ function describeStore(plan: ClusterPlan, kind: StoreKind): ExportedStore {
 
 function missingImage({ kind, image }: ExportedStore): readonly Omission[] {
   if (kind === 'etcd') return [];
-  const instead = 'make it by "npx corral image build etcd2"';
+  const instead = 'make it by "corral image build etcd2"';
   return [{ what: `the image ${image}`, why: 'no registry has it', instead }];
 }
 

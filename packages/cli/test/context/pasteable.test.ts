@@ -1,0 +1,30 @@
+// `corral` on npm is another project's package: no hint may make npx fetch it.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import type { Context } from '../../src/context/context.js';
+import { pasteable } from '../../src/context/context.js';
+import { newHome } from '../run.js';
+
+const linked = 'node_modules/.bin/corral';
+
+it.each([
+  ['a clone', [linked, 'packages/cli/bin/corral'], {}, 'npx corral'],
+  ['a project that has installed it', [linked], {}, 'npx --no-install corral'],
+  ['any folder, from a git URL', [], {}, 'corral'],
+  ['any folder, with -p', [], { npm_config_package: 'a b.tgz' }, "npx -p 'a b.tgz' corral"],
+])('started by npx in %s', (_, files, more, command) => {
+  const project = newHome(onTestFinished);
+  for (const file of files) {
+    mkdirSync(dirname(join(project, file)), { recursive: true });
+    writeFileSync(join(project, file), '');
+  }
+  const environment = { npm_lifecycle_script: "'corral'", npm_config_local_prefix: project };
+  const context = { environment: { ...environment, ...more } } as unknown as Context;
+
+  const said = pasteable(context, 'fix: corral ls');
+
+  expect(said).toBe(`fix: ${command} ls`);
+  // Errors pass twice.
+  expect(pasteable(context, said)).toBe(said);
+});

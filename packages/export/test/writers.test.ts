@@ -1,0 +1,15 @@
+// What holds for the files of all writers.
+import { expect, it } from 'vitest';
+import { writers } from '../src/index.js';
+import { cluster, etcd } from './clusters.js';
+
+const data = { folder: './data', hasSnapshot: true, v2Keys: { hidden: [] } };
+
+it.each(Object.entries(writers))(
+  "%s names no command by npx, which would fetch another project's package",
+  (_, write) => {
+    const clusters = [cluster({ data }), cluster({ data, store: etcd })];
+
+    expect(JSON.stringify(clusters.map(write))).not.toMatch(/npx.{0,40}/);
+  },
+);
