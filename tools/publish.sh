@@ -5,6 +5,8 @@
 #   publish.sh image      makes the image of a cluster for this machine's processor, and pushes it to ghcr.io
 #   publish.sh images     joins those of all processors under one name
 #   publish.sh package    publishes the npm package, with its provenance
+# The owner calls it once, in a fresh clone and logged in to npm, which trusts no workflow with a package that is not there:
+#   GITHUB_REPOSITORY=OWNER/NAME publish.sh first
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -12,10 +14,11 @@ cd "$(dirname "$0")/.."
 npm_name=corral-cluster
 
 version=$(sed -n 's/^  "version": "\(.*\)",$/\1/p' package.json)
-if [ "${GITHUB_REF_NAME-}" != "v$version" ]; then
+if [ "${1-}" != first ] && [ "${GITHUB_REF_NAME-}" != "v$version" ]; then
   echo "package.json has the version $version, and the tag is ${GITHUB_REF_NAME-missing}" >&2
   exit 1
 fi
+: "${GITHUB_REPOSITORY:?name the repository on GitHub, as OWNER/NAME}"
 image=ghcr.io/${GITHUB_REPOSITORY,,}/cluster
 repository=git+https://github.com/$GITHUB_REPOSITORY.git
 
@@ -28,12 +31,18 @@ check_name() {
   local answer versions
   if ! answer=$(npm view "$npm_name" repository.url --loglevel=error 2>&1); then
     [[ $answer == *E404* ]] || fail "$answer"
-    return
+    fail "npm has no package $npm_name yet: make it by \"tools/publish.sh first\" (docs/developing.md, Releases)"
   fi
   [[ ${answer,,} == *"${repository,,}"* ]] ||
     fail "$npm_name on npm is another project's (${answer:-no repository}): change npm_name in tools/publish.sh"
   versions=$(npm view "$npm_name" versions --json)
   [[ $versions != *"\"$version\""* ]] || fail "$npm_name on npm has the version $version already"
+}
+
+name_package() {
+  # npm compares the repository with the place that the provenance names.
+  npm pkg set "name=$npm_name" "repository.url=$repository"
+  npm pkg delete private
 }
 
 log_in() {
@@ -60,13 +69,16 @@ case "${1-}" in
       "$image:$version-x86_64" "$image:$version-aarch64"
     ;;
   package)
-    # npm compares it with the place that the provenance names.
-    npm pkg set "name=$npm_name" "repository.url=$repository"
-    npm pkg delete private
+    name_package
     npm publish --provenance --access public
     ;;
+  first)
+    name_package
+    npm pkg set "version=$version-first"
+    npm publish --tag first --access public
+    ;;
   *)
-    echo "usage: $0 name|archives|image|images|package" >&2
+    echo "usage: $0 name|archives|image|images|package|first" >&2
     exit 2
     ;;
 esac

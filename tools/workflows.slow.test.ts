@@ -101,14 +101,33 @@ it('a release publishes nothing before the name on npm is checked', () => {
   for (const job of ['archives', 'image']) expect(jobOf(job)).toContain('needs: name\n');
 });
 
+it('npm trusts the run itself, which takes npm 11.5.1: Node 24.15 has a later one', () => {
+  const [, major = '', minor = ''] = /node-version: (\d+)\.(\d+)/.exec(jobOf('package')) ?? [];
+
+  expect(Number(major) * 1000 + Number(minor)).toBeGreaterThanOrEqual(24_015);
+  expect(jobOf('package')).toContain('id-token: write');
+  expect(release).not.toMatch(/secrets\.|NODE_AUTH_TOKEN|registry-url/);
+});
+
 describe('publish.sh', () => {
+  it('makes the package on npm without a tag, and leaves the version for the release', () => {
+    expect(publish('first', { tag: '' })).toMatchObject({
+      code: 0,
+      calls: `npm pkg set name=corral-cluster repository.url=git+https://github.com/Some/Corral.git
+npm pkg delete private
+npm pkg set version=${version}-first
+npm publish --tag first --access public
+`,
+    });
+  });
+
   it('publishes nothing under a tag that is not the version', () => {
     expect(publish('package', { tag: 'v0.0.1' })).toMatchObject({ code: 1, calls: '' });
   });
 
   it.each([
     ['is of this repository', onNpm(ours), 0, /^$/],
-    ['is free', refusing('E404'), 0, /^$/],
+    ['is not there yet', refusing('E404'), 1, /publish\.sh first/],
     ['is of another', onNpm('git://github.com/other/corral.git'), 1, /another project.*npm_name/],
     ['names no repository', onNpm(''), 1, /another project/],
     ['has this version', onNpm(ours, version), 1, /has the version .* already/],

@@ -59,15 +59,13 @@ jobs:
     runs-on: ubuntu-24.04
     permissions:
       contents: read
-      # npm's provenance is signed by the run itself.
+      # npm trusts the run itself, which also signs the provenance.
       id-token: write
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 20.20.2
-          registry-url: https://registry.npmjs.org
+          # Trusted publishing needs npm 11.5.1, which Node 20 and 22 do not bring.
+          node-version: 24.18.0
       - run: npm ci
       - run: tools/publish.sh package
-        env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
