@@ -1,9 +1,10 @@
 // The cloud-configs of a cluster for machines that apply them: the files of its user, with the store as a
 // container in a unit of their own, since machines of today have no etcd2. Pure.
 import { quotedWord, shellWord } from '@corral/kit';
-import { Scalar, YAMLMap, YAMLSeq, isMap, isScalar, isSeq, parseAllDocuments } from 'yaml';
+import { Scalar, YAMLMap, YAMLSeq, isMap, isSeq, parseAllDocuments } from 'yaml';
 import { copyKeysUsage, omitData } from './etcd-keys.js';
 import type { ExportedCluster, ExportedNode, Omission, Writer } from './exported-cluster.js';
+import { findMembersAnew, publicServiceIn } from './finding-members.js';
 import { heading } from './heading.js';
 import { copyCommand, dataOnMachine, dataToMount, initialDataFolder } from './initial-data.js';
 import { apiSettings, clientUrl, membersOf, proxiesOf } from './store-settings.js';
@@ -14,18 +15,25 @@ const dataFolder = '/var/lib/etcd2';
 /** One file for all nodes that have the same one. */
 type Group = { readonly file: string; readonly nodes: readonly [ExportedNode, ...ExportedNode[]] };
 
+/** A file without its heading. `finding` tells people how its machines find each other. */
+type Body = {
+  readonly text: string;
+  readonly finding: readonly string[];
+  readonly missing: readonly Omission[];
+};
+
 export const cloudConfig: Writer = (cluster) => {
   const omissions: Omission[] = [...cluster.omissions, ...omitData(cluster)];
   const files = groupsOf(cluster).map((group) => {
-    const { text, missing } = textFor(cluster, group);
-    omissions.push(...missing);
-    return { group, text };
+    const body = textFor(cluster, group);
+    omissions.push(...body.missing, ...publicServiceIn(body.text, group.file));
+    return { group, body };
   });
-  const [first, ...others] = files.map(({ group, text }) => ({
+  const [first, ...others] = files.map(({ group, body }) => ({
     name: group.file,
     text: withHeading(
-      text,
-      heading(cluster, 'machines with coreos-cloudinit', usage(cluster, group), omissions),
+      body.text,
+      heading(cluster, 'machines with coreos-cloudinit', usage(cluster, group, body), omissions),
     ),
   }));
   if (first === undefined) throw new Error(`"${cluster.name}" has no nodes`);
@@ -51,19 +59,18 @@ function groupsOf(cluster: ExportedCluster): readonly Group[] {
 function usage(
   cluster: ExportedCluster,
   { file, nodes: [node, ...others] }: Group,
+  { text, finding }: Body,
 ): readonly string[] {
   const { store } = cluster;
   const isMember = node.role === 'member';
   const data = isMember ? dataToMount(cluster) : undefined;
-  const addresses = addressesIn(node.cloudConfig);
+  const addresses = addressesIn(text);
   return [
     `This file is for ${[node, ...others].map(({ name }) => name).join(' ')}. CHANGE marks what depends on your machines.`,
     '',
     'Each machine needs Docker 20.10 or later, and coreos-cloudinit. Flatcar Container Linux has both. Elsewhere',
     'install Corral, which brings the program. It changes a machine only where the folder /usr/share/coreos exists.',
-    '',
-    'Each cluster needs a new token:',
-    `curl 'https://discovery.etcd.io/new?size=${membersOf(cluster).length}', or the same path of a discovery-service of your own.`,
+    ...finding,
     ...(store.kind === 'corral'
       ? [
           '',
@@ -95,13 +102,11 @@ function withHeading(text: string, head: string): string {
   return [first, head.trimEnd(), ...lines].join('\n');
 }
 
-function textFor(
-  cluster: ExportedCluster,
-  { file, nodes: [node] }: Group,
-): { readonly text: string; readonly missing: readonly Omission[] } {
+function textFor(cluster: ExportedCluster, { file, nodes: [node] }: Group): Body {
   const asked = Object.entries(node.asked ?? {});
-  const asIs = (why: string): ReturnType<typeof textFor> => ({
+  const asIs = (why: string): Body => ({
     text: node.cloudConfig,
+    finding: [],
     missing: [
       { what: `the store in ${file}`, why, instead: 'the file is as it was' },
       ...(asked.length === 0
@@ -119,7 +124,7 @@ function textFor(
   if (document.errors.length > 0) return asIs('its YAML has errors');
   const section = coreos.get('etcd2');
   if (!isMap(section)) return asIs('it has no section etcd2');
-  renewToken(section);
+  const finding = findMembersAnew(section, cluster, node);
   const missing = missingUnits(coreos, file);
   if (node.role === 'proxy' && cluster.store.kind === 'etcd' && !cluster.store.servesV2) {
     missing.push({
@@ -137,22 +142,7 @@ function textFor(
       instead: 'that one starts the store',
     });
   }
-  return { text: document.toString({ lineWidth: 0 }), missing };
-}
-
-/** The token of a cluster that is there leads new machines to the old members. */
-function renewToken(section: YAMLMap): void {
-  for (const { key, value } of section.items) {
-    if (!isScalar(key) || !isScalar(value)) continue;
-    if (key.value === 'discovery') {
-      const url = new Scalar('https://discovery.etcd.io/TOKEN');
-      url.comment = ' CHANGE';
-      section.set(key, url);
-    }
-    if (key.value === 'initial-cluster' || key.value === 'initial_cluster') {
-      value.comment = ' CHANGE: the addresses of your machines';
-    }
-  }
+  return { text: document.toString({ lineWidth: 0 }), finding, missing };
 }
 
 /** Started by the file, which has no text for them. */

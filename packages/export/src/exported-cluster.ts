@@ -9,6 +9,8 @@ export type ExportedStore = {
   /** Our own is told to serve it; a real etcd always does. */
   readonly servesV2: boolean;
   readonly servesV3: boolean;
+  /** It takes no URL of a discovery service, as etcd from 3.7 on. */
+  readonly lacksDiscovery?: boolean;
 };
 
 /** Files of certificates and keys, as the cloud-config names them. */

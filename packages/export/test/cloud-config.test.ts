@@ -71,7 +71,7 @@ test('coreos-cloudinit takes the files, with a store that the machine lacks', ()
     expect(unit?.content).toMatch(/ --pull never .* corral\/etcd2:0123456789ab\n/);
     expect(data.config.etcd2).toContainEqual({
       variable: 'ETCD_DISCOVERY',
-      value: 'https://discovery.etcd.io/TOKEN',
+      value: 'http://DISCOVERY:8087/TOKEN',
     });
   }
 });
@@ -184,4 +184,70 @@ test('settings for a file that has no place for them are told', () => {
   expect(cloudConfig(exported).omissions).toContainEqual(
     expect.objectContaining({ what: 'ETCD_FAILOVER ETCD_AUTH_TOKEN in central.yaml' }),
   );
+});
+
+const ofArticle = central.replace(
+  /discovery: .*/,
+  `# a new token for each cluster: https://discovery.etcd.io/new
+    discovery: https://discovery.etcd.io/abc
+    # stays
+    discovery_fallback: exit`,
+);
+
+function threeWith(cloudConfig: string, change: Partial<ExportedCluster> = {}): ExportedCluster {
+  const nodes = ['n1', 'n2', 'n3'].map((name) => node(name, { cloudConfig }));
+  return cluster({ nodes, ...change });
+}
+
+function settingsIn(text: string): Readonly<Record<string, string>> {
+  const data = parseUserData(text);
+  if (data.kind !== 'cloud-config') throw new Error(data.kind);
+  return Object.fromEntries(data.config.etcd2.map(({ variable, value }) => [variable, value]));
+}
+
+test("tokens come from a discovery service of one's own, never from the public one", () => {
+  const text = fileOf(threeWith(ofArticle));
+
+  expect(text).toMatch(
+    /discovery-service --addr DISCOVERY:8087 [^]*curl 'http:\/\/DISCOVERY:8087\/new\?size=3'/,
+  );
+  expect(text).toContain('initial-cluster');
+  expect(text).toContain('# stays');
+  expect(text).not.toContain('discovery.etcd.io');
+});
+
+test('a file that lists its members asks for no token', () => {
+  const listing = central.replace(/discovery: .*/, 'initial-cluster: n1=http://10.0.0.1:2380');
+
+  expect(fileOf(threeWith(listing))).not.toMatch(/discovery|token/i);
+});
+
+test('a part of a file that still leads to the public service is told', () => {
+  const own = ofUnit('content: "Environment=ETCD_DISCOVERY=https://discovery.etcd.io/abc"');
+
+  expect(cloudConfig(threeWith(own)).omissions).toContainEqual(
+    expect.objectContaining({ what: 'discovery.etcd.io in central.yaml' }),
+  );
+});
+
+const newest = { ...etcd, servesV2: false, lacksDiscovery: true };
+
+test.each([
+  ['private', ''],
+  ['public', 'initial_advertise_peer_urls: http://$public_ipv4:2380,http://$public_ipv4:7001'],
+])('an etcd without discovery gets a list of members, named by %s addresses', (side, line) => {
+  const own = ofArticle.replace('etcd2:\n', `etcd2:\n    name: same\n    ${line}\n`);
+
+  const text = fileOf(threeWith(own, { store: newest }));
+
+  expect(settingsIn(text)).toEqual({
+    ETCD_NAME: `$${side}_ipv4`,
+    ETCD_INITIAL_ADVERTISE_PEER_URLS: `http://$${side}_ipv4:2380`,
+    ETCD_INITIAL_CLUSTER:
+      'ADDRESS-1=http://ADDRESS-1:2380,ADDRESS-2=http://ADDRESS-2:2380,ADDRESS-3=http://ADDRESS-3:2380',
+    ETCD_INITIAL_CLUSTER_TOKEN: 'try-1',
+    ETCD_LISTEN_PEER_URLS: 'http://$private_ipv4:2380,http://$private_ipv4:7001',
+  });
+  expect(text).toContain(`COREOS_${side.toUpperCase()}_IPV4=ADDRESS `);
+  expect(text).not.toMatch(/discovery-service|discovery\.etcd\.io/);
 });

@@ -73,7 +73,9 @@ function describeStore(plan: ClusterPlan, kind: StoreKind): ExportedStore {
   const version = plan.etcd?.version ?? usualEtcd;
   const [major = 3, minor = 0] = version.split('.').map(Number);
   const servesV2 = major === 3 && minor < 6;
-  return { kind, image: `quay.io/coreos/etcd:v${version}`, servesV2, servesV3: true };
+  const image = `quay.io/coreos/etcd:v${version}`;
+  const lacksDiscovery = major > 3 || (major === 3 && minor >= 7);
+  return { kind, image, servesV2, servesV3: true, ...(lacksDiscovery && { lacksDiscovery }) };
 }
 
 function missingImage({ kind, image }: ExportedStore): readonly Omission[] {

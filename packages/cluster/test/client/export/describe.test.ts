@@ -100,3 +100,13 @@ it('what names files of a machine stays in its cloud-config, and goes into no co
   expect(machineParts.map(({ what }) => what)).toContain('ETCD_AUTH_TOKEN on n1');
   expect(omissions.map(({ what }) => what)).toContain('A on n1');
 });
+
+it.each([
+  ['3.6.5', undefined],
+  ['3.7.0', true],
+  ['4.0.0', true],
+])('etcd %s lacks discovery: %s', (version, lacks) => {
+  const plan = { ...planned(), etcd: { version } } as ClusterPlan;
+
+  expect(describeForExport(plan).store.lacksDiscovery).toBe(lacks);
+});
