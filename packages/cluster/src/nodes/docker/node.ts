@@ -30,7 +30,7 @@ import { changeImage, requireNodeImage, settleImage } from './container/change-i
 import type { ContainerPlace } from './container/change-image.js';
 import { isOf, tellsBootLabel } from './engine/labels.js';
 import { halt } from './container/halt.js';
-import { leaf, nodeStateOf } from './container/node-container.js';
+import { isLeftDown, leaf, nodeStateOf } from './container/node-container.js';
 import { NodeMaker } from './container/node-maker.js';
 import type { DockerNodeOptions } from './container/node-options.js';
 import { publishedUrls } from './published.js';
@@ -64,6 +64,8 @@ export class DockerNode implements NodeHandle {
   /** The container is being made and started: who ends it waits for that. */
   #coming: Promise<unknown> = Promise.resolve();
   #making: Promise<unknown> = Promise.resolve();
+  /** Its end was asked for since its last start, which the engine may not have heard yet. */
+  #isUnwanted = false;
 
   constructor(options: DockerNodeOptions) {
     this.#options = options;
@@ -79,11 +81,18 @@ export class DockerNode implements NodeHandle {
   }
 
   start(): Promise<void> {
+    this.#isUnwanted = false;
     return this.#starts.join((checkWanted) => this.#startNow(checkWanted));
   }
 
+  /** After a restart of the engine, which does not promise to start a container of the policy on-failure. */
+  async comeBack(): Promise<void> {
+    const facts = await this.#look();
+    if (facts !== undefined && isLeftDown(facts) && !this.#isUnwanted) await this.start();
+  }
+
   stop(): Promise<NodeEnd> {
-    this.#starts.end();
+    this.#unwant();
     return this.#stopNow();
   }
 
@@ -94,6 +103,7 @@ export class DockerNode implements NodeHandle {
   }
 
   reboot(onEnd?: (end: NodeEnd) => void): Promise<void> {
+    this.#isUnwanted = false;
     return this.#starts.replace(async (checkWanted) => {
       const end = await this.#stopNow();
       onEnd?.(end);
@@ -105,8 +115,9 @@ export class DockerNode implements NodeHandle {
   async kill(): Promise<void> {
     await this.#endStart();
     const facts = await this.#look();
-    if (facts?.State.Running !== true) return;
+    if (facts === undefined) return;
     await this.#restartBy('no');
+    if (!facts.State.Running) return;
     await this.#end('killed', () => this.#container.kill({ signal: 'SIGKILL' }));
     await this.#container.wait({ condition: 'not-running' }).catch(() => undefined);
   }
@@ -150,7 +161,7 @@ export class DockerNode implements NodeHandle {
 
   /** Resolves when no container is being made for it. One that starts is not waited for. */
   async giveUp(): Promise<void> {
-    this.#starts.end();
+    this.#unwant();
     await this.#making.catch(() => undefined);
   }
 
@@ -306,9 +317,14 @@ export class DockerNode implements NodeHandle {
     );
   }
 
+  #unwant(): void {
+    this.#isUnwanted = true;
+    this.#starts.end();
+  }
+
   /** A start under way gives up; what it is just making is there when this resolves. */
   async #endStart(): Promise<void> {
-    this.#starts.end();
+    this.#unwant();
     await this.#coming.catch(() => undefined);
   }
 

@@ -198,7 +198,10 @@ export class DockerRuntime implements NodeRuntime {
     this.#discoveryUp = true;
   }
 
-  /** Reboots inside and restarts of the engine end what is in force on a node's links: set it again. */
+  /**
+   * Reboots inside and restarts of the engine end what is in force on a node's links: set it again. Start the
+   * nodes that the engine left down.
+   */
   #watchStarts(): { close(): void } {
     const { engine, key, clock, logger } = this.#options;
     const openDoor = (node: string, isUp: boolean): void => {
@@ -218,10 +221,22 @@ export class DockerRuntime implements NodeRuntime {
         });
       });
     };
+    // All at once: members wait for each other.
+    const onBack = (): void => {
+      for (const [node, handle] of this.#nodes) {
+        handle.comeBack().catch((error: unknown) => {
+          logger.warn('a node that ended with the engine cannot be started', {
+            node,
+            error: errorMessage(error),
+          });
+        });
+      }
+    };
     return watchStarts(engine, key, clock, {
       onStart,
       onEnd: (node) => openDoor(node, false),
       onOrder: (node) => this.#onOrder(node),
+      onBack,
     });
   }
 

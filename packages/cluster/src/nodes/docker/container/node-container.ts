@@ -134,3 +134,12 @@ export function nodeStateOf(state: Docker.ContainerInspectInfo['State']): NodeSt
   if (state.Running && !state.Restarting) return 'running';
   return state.ExitCode === 137 ? 'killed' : 'stopped';
 }
+
+/** Its policy would start it again, and the engine has not. One that was turned off from inside has ended with 0. */
+export function isLeftDown({
+  State: state,
+  HostConfig: host,
+}: Docker.ContainerInspectInfo): boolean {
+  const isWanted = host.RestartPolicy?.Name === 'on-failure';
+  return isWanted && state.Status === 'exited' && state.ExitCode !== 0;
+}

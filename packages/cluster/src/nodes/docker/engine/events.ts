@@ -15,6 +15,11 @@ export type NodeEvents = {
   readonly onOrder: (node: string) => void;
 };
 
+export type EngineEvents = NodeEvents & {
+  /** The engine answers again, after it was away. */
+  readonly onBack: () => void;
+};
+
 /** docker/node says so: systemd-reboot.service.d. systemd itself ends with 0 when it is turned off. */
 const orderedCodes = ['133', '0'];
 
@@ -23,7 +28,7 @@ export function watchStarts(
   { docker }: Engine,
   key: ClusterKey,
   clock: Clock,
-  tell: NodeEvents,
+  tell: EngineEvents,
 ): { close(): void } {
   const end = new AbortController();
   let close = (): void => undefined;
@@ -31,7 +36,7 @@ export function watchStarts(
   // The engine tells again what it did since: between two streams nothing is missed.
   let heardMs = clock.wallTime();
   const listen = async (): Promise<void> => {
-    while (!end.signal.aborted) {
+    for (let wasAway = false; !end.signal.aborted; wasAway = true) {
       try {
         const since = Math.floor(heardMs / 1000);
         const events = await docker.getEvents({ since, filters: JSON.stringify(filters) });
@@ -39,6 +44,7 @@ export function watchStarts(
         close = () => void whole.destroy();
         // Closed while it was opened.
         end.signal.throwIfAborted();
+        if (wasAway) tell.onBack();
         await readEvents(whole, tell).finally(() => (heardMs = clock.wallTime()));
       } catch {
         // It is asked again: an engine that restarts is away for a while.
