@@ -26,7 +26,7 @@ import {
   initialDataFolder,
   keepFolder,
 } from './initial-data.js';
-import { clientPort, clientUrl, membersOf, volumeFolder } from './store-settings.js';
+import { clientPort, clientUrl, membersOf, proxiesOf, volumeFolder } from './store-settings.js';
 import { tlsFolder, tlsNames } from './tls-names.js';
 
 export const swarm: Writer = (cluster) => {
@@ -50,17 +50,28 @@ ${secrets(cluster)}`,
 /** The label of machines, which has to begin with a letter. */
 const labelOf = ({ token }: ExportedCluster): string => `etcd-${token}`;
 
+/**
+ * A machine has one value of a label, so no two proxies share one. A preference to spread would not part them:
+ * it counts the tasks of one service.
+ */
+const proxyLabelOf = (cluster: ExportedCluster): string => `${labelOf(cluster)}-proxy`;
+
 function usage(cluster: ExportedCluster): readonly string[] {
   const { name } = cluster;
   const members = membersOf(cluster);
+  const proxies = proxiesOf(cluster);
   const [first] = members;
   const all = members.map(serviceName).join(' ');
   return [
     'CHANGE: say once on a manager which machine has which member. "docker node ls" lists the machines:',
-    ...members.map(
-      (node, i) =>
-        `  docker node update --label-add ${labelOf(cluster)}=${node.name} MACHINE-${i + 1}`,
-    ),
+    ...labelCommands(labelOf(cluster), members),
+    ...(proxies.length === 0
+      ? []
+      : [
+          'Likewise for proxies. A machine takes one, also beside a member. One that no machine is labelled for does',
+          'not start; one that several are labelled for moves when its machine fails:',
+          ...labelCommands(proxyLabelOf(cluster), proxies),
+        ]),
     ...tlsUsage(cluster, 'the machines'),
     ...copyData(cluster),
     ...warnings(cluster),
@@ -74,6 +85,12 @@ function usage(cluster: ExportedCluster): readonly string[] {
     'Deploying a changed file starts all changed members at once: change one, deploy, wait, change the next.',
     ...(first === undefined ? [] : importUsage(cluster, clientUrl(first, 'MACHINE-1'))),
   ];
+}
+
+function labelCommands(label: string, nodes: readonly ExportedNode[]): readonly string[] {
+  return nodes.map(
+    ({ name }, i) => `  docker node update --label-add ${label}=${name} MACHINE-${i + 1}`,
+  );
 }
 
 /** Effects that people would not expect of a file that they have not written. */
@@ -149,6 +166,7 @@ function health(cluster: ExportedCluster): string {
 
 function service(cluster: ExportedCluster, node: ExportedNode): string {
   const isMember = node.role === 'member';
+  const label = isMember ? labelOf(cluster) : proxyLabelOf(cluster);
   const port = clientPort(node);
   const data = dataToMount(cluster) === undefined ? undefined : dataOnMachine(cluster);
   const files = [...tlsNames(cluster).values()];
@@ -166,9 +184,7 @@ function service(cluster: ExportedCluster, node: ExportedNode): string {
       ? `    ports:\n      - { target: ${port}, published: ${port}, protocol: tcp, mode: host }\n`
       : '',
     `    deploy:\n      <<: *deploy\n`,
-    isMember
-      ? `      placement:\n        constraints: ["node.labels.${labelOf(cluster)} == ${node.name}"]\n`
-      : '      placement:\n        preferences: [{ spread: node.id }]\n',
+    `      placement:\n        constraints: ["node.labels.${label} == ${node.name}"]\n`,
   ].join('');
 }
 

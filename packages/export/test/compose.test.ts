@@ -188,3 +188,18 @@ it('certificates of other folders lie in one, each with a name of its own', () =
     target: '/etc/etcd/tls/ca.pem',
   });
 });
+
+it('Swarm keeps proxies apart by one label, of which a machine has one value', () => {
+  const nodes = ['n1', 'w1', 'w2'].map((name) => node(name));
+
+  const { text, file } = written(cluster({ nodes }), 'swarm');
+
+  for (const [i, name] of ['w1', 'w2'].entries()) {
+    const placement = { constraints: [`node.labels.etcd-try-1-proxy == ${name}`] };
+    expect(file.services[name]).toMatchObject({ deploy: { placement } });
+    expectInOrder(text, [`--label-add etcd-try-1-proxy=${name} MACHINE-${i + 1}`, 'stack deploy']);
+  }
+  // It counts the tasks of one service, and each node is a service of its own.
+  expect(text).not.toContain('spread');
+  expect(written(cluster({ nodes: [node('n1')] }), 'swarm').text).not.toMatch(/prox/i);
+});
