@@ -33,6 +33,11 @@ export async function askVersions(docker: Docker): Promise<Versions> {
   return { version: whole.Version, apiVersion: whole.ApiVersion, isPodman };
 }
 
+/** It differs between releases, and an engine can be told another. Only the whole answer has it. */
+export async function askOldestApi(docker: Docker): Promise<string | undefined> {
+  return (await docker.version()).MinAPIVersion;
+}
+
 function headersOfPing(modem: Modem): Promise<IncomingMessage['headers']> {
   const statusCodes = { 200: true, 404: true };
   return new Promise((resolve, reject) => {

@@ -12,7 +12,8 @@ import {
   systemErrorCode,
   unbracketed,
 } from '@corral/kit';
-import { askVersions } from './engine-version.js';
+import { askOldestApi, askVersions } from './engine-version.js';
+import type { Versions } from './engine-version.js';
 import { placesToTry } from './places.js';
 import type { EnginePlace, EngineSettings } from './places.js';
 
@@ -101,10 +102,12 @@ async function connectTo({ address, settings }: EnginePlace): Promise<Engine> {
   // The first question may not hang; later ones take as long as they take.
   const connection = connectionOf(address, settings);
   const asking = new DockerClient({ ...connection, timeout: answerMs });
-  const { version, apiVersion, isPodman } = await askVersions(asking);
+  const versions = await askVersions(asking);
+  const { version, apiVersion, isPodman } = versions;
+  checkAge(address, versions);
   // Without a version an engine takes the newest that it has, and calls that deprecated.
   const spoken = settings?.['DOCKER_API_VERSION'] ?? apiVersion;
-  checkVersions({ address, version, apiVersion, spoken });
+  if (spoken !== apiVersion) checkChosen(spoken, versions, await askOldestApi(asking));
   const docker = new DockerClient({ ...connection, version: `v${spoken}` });
   return {
     docker,
@@ -117,10 +120,7 @@ async function connectTo({ address, settings }: EnginePlace): Promise<Engine> {
   };
 }
 
-function checkVersions(
-  of: Readonly<Record<'address' | 'version' | 'apiVersion' | 'spoken', string>>,
-): void {
-  const { address, version, apiVersion, spoken } = of;
+function checkAge(address: string, { version, apiVersion }: Versions): void {
   if (compareVersions(apiVersion, apiMin) < 0) {
     throw new ClusterError(
       'E_DOCKER_OLD',
@@ -129,12 +129,23 @@ function checkVersions(
       { remedies: ['upgrade the engine', withoutEngine] },
     );
   }
-  if (compareVersions(spoken, apiMin) < 0) {
-    const message = `DOCKER_API_VERSION=${spoken}: Corral needs ${apiMin} or later`;
-    throw new ClusterError('E_DOCKER_OLD', message, {
+}
+
+/** The engine would refuse each later request, in words that do not name the variable. */
+function checkChosen(chosen: string, versions: Versions, oldest = apiMin): void {
+  const { version, apiVersion, isPodman } = versions;
+  const refuse = (why: string): never => {
+    throw new ClusterError('E_DOCKER_OLD', `DOCKER_API_VERSION=${chosen}: ${why}`, {
       remedies: [`set DOCKER_API_VERSION=${apiVersion}, which this engine has`, withoutEngine],
     });
-  }
+  };
+  if (!/^\d+(\.\d+)+$/.test(chosen)) refuse(`that is no version such as ${apiVersion}`);
+  if (compareVersions(oldest, apiMin) > 0 && compareVersions(chosen, oldest) < 0)
+    refuse(`the Docker engine ${version} takes ${oldest} or later`);
+  if (compareVersions(chosen, apiMin) < 0) refuse(`Corral needs ${apiMin} or later`);
+  // Podman is not known to refuse a later one.
+  if (!isPodman && compareVersions(chosen, apiVersion) > 0)
+    refuse(`the Docker engine ${version} takes ${apiVersion} at most`);
 }
 
 /** A socket, or a loopback address. */

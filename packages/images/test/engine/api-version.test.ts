@@ -1,0 +1,66 @@
+// DOCKER_API_VERSION is held against the versions that the engine takes, before anything is done in it.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { connectEngine } from '../../src/engine/engine.js';
+
+const docker29 = { Version: '29.0.0', ApiVersion: '1.52', MinAPIVersion: '1.44' };
+const podman = { Version: '4.3.1', ApiVersion: '1.41', Components: [{ Name: 'Podman Engine' }] };
+
+/** Docker's own engine names itself in the head of each answer. */
+async function engineOf(
+  version: typeof docker29 | typeof podman,
+  asked: string[] = [],
+): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), 'corral-engine-'));
+  const own = version === podman ? {} : { server: `Docker/${version.Version} (linux)` };
+  const server = createServer((request, response) => {
+    asked.push(request.url ?? '');
+    response.writeHead(200, { ...own, 'api-version': version.ApiVersion });
+    response.end(JSON.stringify(version));
+  });
+  await new Promise<void>((resolve) => void server.listen(join(folder, 'socket'), resolve));
+  onTestFinished(() => {
+    server.closeAllConnections();
+    server.close();
+    rmSync(folder, { recursive: true, force: true });
+  });
+  return `unix://${folder}/socket`;
+}
+
+it.each([
+  ['1.41', 'the Docker engine 29.0.0 takes 1.44 or later'],
+  ['1.43', 'the Docker engine 29.0.0 takes 1.44 or later'],
+  ['1.24', 'the Docker engine 29.0.0 takes 1.44 or later'],
+  ['1.53', 'the Docker engine 29.0.0 takes 1.52 at most'],
+  ['latest', 'that is no version such as 1.52'],
+])('%s is refused with one that would do', async (chosen, why) => {
+  const environment = { DOCKER_HOST: await engineOf(docker29), DOCKER_API_VERSION: chosen };
+
+  await expect(connectEngine(environment)).rejects.toMatchObject({
+    code: 'E_DOCKER_OLD',
+    message: `DOCKER_API_VERSION=${chosen}: ${why}`,
+    remedies: ['set DOCKER_API_VERSION=1.52, which this engine has', expect.any(String)],
+  });
+});
+
+it.each([
+  ['1.44', docker29],
+  ['1.52', docker29],
+  ['1.41', { ...docker29, MinAPIVersion: '1.40' }],
+  ['1.44', podman],
+])('%s is taken by %j', async (chosen, version) => {
+  const environment = { DOCKER_HOST: await engineOf(version), DOCKER_API_VERSION: chosen };
+
+  expect(await connectEngine(environment)).toMatchObject({ version: version.Version });
+});
+
+it('without the variable the engine is asked once', async () => {
+  const asked: string[] = [];
+
+  await connectEngine({ DOCKER_HOST: await engineOf(docker29, asked) });
+
+  expect(asked).toEqual(['/_ping']);
+});
