@@ -87,6 +87,15 @@ describe('a failure is examined until it is clear', () => {
     expect(runs).toHaveLength(2);
   });
 
+  it('an order is asked for again where the command has a race, which changes its orders by itself', async () => {
+    let runs = 0;
+    const failing = commandWith([1], [0]);
+    const run = (failure?: Failure): Promise<Attempt> =>
+      (runs += 1) === 1 ? Promise.resolve(attempt(1, { seen: [seenOf()] })) : failing(failure);
+
+    expect((await examine(lost, run, { plain: { tries: 3, failed: 1 } })).verdict).toBe('broken');
+  });
+
   it('a request that did not come again says nothing', async () => {
     const run = (): Promise<Attempt> => Promise.resolve(attempt(1, { seen: [seenOf()] }));
 

@@ -67,7 +67,11 @@ export async function examine(
     const { tries: plainTries, failed: plainFailed } = plain;
     return { failure, verdict, ...counts, plainTries, plainFailed, shown: shown ?? last };
   };
-  const first = await again();
+  let first = await again();
+  // A command that fails by itself has other orders in each run, and may have this one in the next.
+  for (let i = 1; i < triesFirst && counts.tries === 0 && plain.failed > 0 && !isCut(); i += 1) {
+    first = await again();
+  }
   if (counts.tries === 0) return outcome('missed', first);
   if (first.code === 0) return outcome('survived', first);
   let missed = 0;
