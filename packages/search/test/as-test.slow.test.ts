@@ -89,7 +89,7 @@ async function serve(hit: object | null): Promise<{ url: string; orders: object[
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, orders };
 }
 
-async function runIn(language: Language, url: string): Promise<unknown> {
+async function runIn(language: Language, url: string, more = {}): Promise<unknown> {
   const folder = mkdtempSync(join(tmpdir(), 'corral-finding-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(join(root, 'examples/testing'), folder, { recursive: true });
@@ -103,6 +103,7 @@ async function runIn(language: Language, url: string): Promise<unknown> {
     GOCACHE: join(root, '.cache/go'),
     no_proxy: '127.0.0.1',
     NO_PROXY: '127.0.0.1',
+    ...more,
   };
   return promisify(execFile)(program, words, { cwd: folder, env }).catch((error: unknown) => error);
 }
@@ -138,5 +139,14 @@ describe.each(here.filter(({ command }) => command !== 'make'))(
 
       expect(`${stdout}${stderr}`).toMatch(/no request .* came, so none failed/);
     });
+  },
+);
+
+it.each(here.filter(({ command }) => command === 'jest'))(
+  'a finding with $command passes under corral try, which chooses what fails',
+  async (language) => {
+    const { url } = await serve(null);
+
+    expect(await runIn(language, url, { CORRAL_TRY: '1' })).not.toBeInstanceOf(Error);
   },
 );

@@ -84,6 +84,9 @@ describe('a search that is called off', () => {
     expect(renderFindings(found, ['true'])).toContain(
       '    Put c#1=refused   failed 1 of 1 times with it, 0 of 3 without\n',
     );
+    expect(renderFindings(found, ['true'])).toContain(
+      "To find out:  corral try --only 'Put c#1=refused' -- true",
+    );
   });
 });
 

@@ -34,5 +34,7 @@ export function unitProblems(
 }
 
 function stateText({ state, reason = '' }: Unit): string {
-  return state === 'skipped' && moves.includes(reason) ? reason : `${state}: ${reason}`;
+  return state === 'skipped' && moves.includes(reason.split(':')[0])
+    ? reason
+    : `${state}: ${reason}`;
 }

@@ -34,7 +34,8 @@ export async function runUnderTest(
     readonly begin: () => Promise<void> | void;
   },
 ): Promise<CommandRun> {
-  const given = { ...withUsersPath(context.environment), PYTHONUNBUFFERED: '1' };
+  // By CORRAL_TRY, tests that ask for a failure know that the search chooses what fails.
+  const given = { ...withUsersPath(context.environment), PYTHONUNBUFFERED: '1', CORRAL_TRY: '1' };
   const env = { ...(await environmentIn(around.cluster, given, around.urls)), ...around.variables };
   await around.begin();
   return runCommandUnderTest(command, { cwd: context.folder, env, limitMs, signal });

@@ -16,7 +16,7 @@ const usualAssets = '/usr/local/kubebuilder/bin';
 const ofConda =
   'install them from conda-forge: micromamba create -p ~/kubernetes -c conda-forge kubernetes-server kubernetes-client, then export KUBEBUILDER_ASSETS=~/kubernetes/bin';
 const ofEnvtest =
-  'install it with setup-envtest: export KUBEBUILDER_ASSETS="$(setup-envtest use -p path)"';
+  'install it with Go: go install sigs.k8s.io/controller-runtime/tools/setup-envtest@latest, then export KUBEBUILDER_ASSETS="$(setup-envtest use -p path)"';
 
 /** They are looked for where envtest has them, then on PATH. Throws ClusterError E_PROGRAM_MISSING. */
 export function findPrograms(

@@ -81,10 +81,10 @@ function inJava(failure: Failure): AsTest {
     `var body = HttpRequest.BodyPublishers.ofString(${quoted(orderOf(failure))});`,
     'var order = HttpRequest.newBuilder(URI.create(url)).header("Content-Type", "application/json").POST(body);',
     'var id = client.send(order.build(), HttpResponse.BodyHandlers.ofString()).body().replaceAll("^.\\"id\\":(\\\\d+).*", "$1");',
-    '// here your program works',
+    '// here your program works, and your test waits for it',
     'var question = HttpRequest.newBuilder(URI.create(url + "/" + id + "?waitMs=1000")).build();',
     'var answer = client.send(question, HttpResponse.BodyHandlers.ofString()).body();',
-    `if (!answer.contains("\\"hit\\":{")) throw new AssertionError("${noneFailed}");`,
+    `if (!answer.contains("\\"hit\\":{") && System.getenv("CORRAL_TRY") == null) throw new AssertionError("${noneFailed}");`,
   ];
   return { where: 'In a Java test, with java.net.http', lines };
 }
@@ -95,9 +95,9 @@ function inJavaScript(failure: Failure): AsTest {
     "const headers = { 'Content-Type': 'application/json' };",
     `const body = JSON.stringify(${orderOf(failure)});`,
     "const { id } = await (await fetch(url, { method: 'POST', headers, body })).json();",
-    '// here your program works',
+    '// here your program works, and your test waits for it',
     'const { hit } = await (await fetch(`${url}/${id}?waitMs=1000`)).json();',
-    `if (!hit) throw new Error('${noneFailed}');`,
+    `if (!hit && !process.env.CORRAL_TRY) throw new Error('${noneFailed}');`,
   ];
   return { where: 'In a JavaScript test', lines };
 }

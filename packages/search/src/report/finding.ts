@@ -1,6 +1,7 @@
 // One finding for people: what the test lost, how that came, and how to see it again.
 import { shellWord } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
+import type { Failure } from '@corral/witness';
 import type { Finding } from '../findings/findings.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Outcome } from '../runs/examine.js';
@@ -26,8 +27,7 @@ export function renderFinding(
     failure.kind === 'late-start'
       ? ''
       : `    ${failure.name}   (#${failure.count}${failure.times === 2 ? ', and when it was sent again' : ''})\n`;
-  const words = [...options, '--', ...command.map(shellWord)].join(' ');
-  const again: Remedy = `corral try --only ${shellWord(idOf(failure))} ${words}`;
+  const again = againWith(failure, command, options);
   return (
     `✗ ${endOf(shown)}\n  ${story}\n${name}\n${traceOf(shown)}\n` +
     adviceOn(finding)
@@ -35,6 +35,24 @@ export function renderFinding(
       .join('') +
     `${othersOf(finding)}  Again:  ${again}\n${inTest(finding.outcome, command)}`
   );
+}
+
+/** A failure that the tests have failed with, too seldom for a finding. */
+export function renderSuspect(
+  { failure, shown }: Outcome,
+  command: readonly string[],
+  options: readonly string[],
+): string {
+  return `\n? ${endOf(shown)}\n${traceOf(shown)}\n  To find out:  ${againWith(failure, command, options)}\n`;
+}
+
+export function againWith(
+  failure: Failure,
+  command: readonly string[],
+  options: readonly string[],
+): Remedy {
+  const words = [...options, '--', ...command.map(shellWord)].join(' ');
+  return `corral try --only ${shellWord(idOf(failure))} ${words}`;
 }
 
 /** What was lost or doubled, as the test says it. */

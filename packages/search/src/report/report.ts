@@ -3,9 +3,10 @@ import type { Failure } from '@corral/witness';
 import { counted, typingMistakes } from '@corral/kit';
 import type { Finding, Findings } from '../findings/findings.js';
 import { judge } from '../findings/verdict.js';
+import { isSuspect } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import { idOf, requestsOf } from '../runs/failure-id.js';
-import { renderFinding } from './finding.js';
+import { renderFinding, renderSuspect } from './finding.js';
 import { ofTestSaid, ratesOf, shortWords } from './words.js';
 
 /** More findings than fit on a screen begin with a list. */
@@ -26,6 +27,7 @@ export function renderFindings(
     `${judge(found).said}\n`,
     ...(fresh.length > unlistedMost ? ['\n', ...fresh.map(lineOfFinding)] : []),
     ...fresh.map((finding) => `\n${renderFinding(finding, command, options)}`),
+    ...unclear.filter(isSuspect).map((one) => renderSuspect(one, command, options)),
     '\n',
     ...summary('✓ survived', survived),
     ...(unclear.length === 0 ? [] : ['? no clear answer:\n']),

@@ -1,12 +1,12 @@
 // One finding: what the test says, the picture of the run, and how to see it again.
 import { escapeHtml } from '@corral/checker';
-import { shellWord } from '@corral/kit';
 import type { Finding } from '../../findings/findings.js';
 import type { Attempt } from '../../runs/attempt.js';
 import { failedTests, reasonIn } from '../../runs/failed-tests.js';
 import { idOf } from '../../runs/failure-id.js';
 import { adviceOn } from '../advice.js';
 import { asTest } from '../as-test.js';
+import { againWith } from '../finding.js';
 import { wordsOf } from '../words.js';
 import { drawRuns } from './picture.js';
 
@@ -27,13 +27,6 @@ export function renderFinding(finding: Finding, told: Told): string {
   const { id, plain, command, options } = told;
   const sentences = adviceOn(finding);
   const test = asTest(failure, command, shown);
-  const again = [
-    'corral try --only',
-    shellWord(idOf(failure)),
-    ...options,
-    '--',
-    ...command.map(shellWord),
-  ];
   const name =
     failure.name === ''
       ? ''
@@ -46,7 +39,7 @@ export function renderFinding(finding: Finding, told: Told): string {
     `<div class="facts">${renderHarm(shown)}`,
     `<div>${sentences.map((line) => `<p>${escapeHtml(line)}</p>`).join('')}</div></div>`,
     drawRuns(shown, plain, `${id}-difference`),
-    renderCode('Again', again.join(' ')),
+    renderCode('Again', againWith(failure, command, options)),
     test === undefined ? '' : renderCode(test.where, test.lines.join('\n')),
     others.length === 0
       ? ''

@@ -21,7 +21,7 @@ export function writeFindingsPage(
   options: readonly string[] = [],
 ): void {
   const broken = found.findings.filter(({ isAccepted }) => !isAccepted);
-  const title = `corral try -- ${command.join(' ')}`;
+  const title = ['corral try', ...options, '--', ...command].join(' ');
   const links = broken.map(({ outcome: { failure } }, i) => {
     const short = shortWords[failure.kind];
     const text = failure.name === '' ? short : `${short}: ${failure.name}`;

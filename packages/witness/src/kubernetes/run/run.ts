@@ -138,7 +138,12 @@ export class KubernetesRun extends Run {
     // Its process is of no interest, and takes milliseconds to find.
     if (isDirect) return { name: 'the test', program: '', agent, isTest: true };
     const { program = 'a program', isTest = false } = this.clientOf(connection) ?? {};
-    const words = [program, user && `as ${user}`, agent && `(${agent})`, isTest && 'in the test'];
+    const words = [
+      program,
+      user && `as ${user}`,
+      agent !== program && agent && `(${agent})`,
+      isTest && "in the test's process",
+    ];
     return { name: words.filter(Boolean).join(' '), program, agent, isTest };
   }
 
