@@ -13,6 +13,7 @@ import type { Failure, Rpc } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { CallObserver } from '@corral/grpc';
 import { asksForWebSocket } from '@corral/kit';
+import type { Admission } from './calls/admission.js';
 import type { Calls, StreamCall, UnaryCall } from './calls/calls.js';
 import type { Caller } from './calls/callers.js';
 import { onGone } from '../v2/client-gone.js';
@@ -22,6 +23,8 @@ import { JsonStream } from './json-stream.js';
 import { serveWebSocket } from './web-sockets/serve-web-socket.js';
 
 type AnyRpc = Rpc<object, object>;
+type AnyUnary = UnaryCall<object, object>;
+type AnyStream = StreamCall<object, object>;
 type OnError = (error: unknown, path: string) => void;
 
 /** JSON with its base64 is longer than the message. */
@@ -35,7 +38,7 @@ export type Gateway = (
 
 /** Resolves when the call is answered, or streams. A message may have `bytesMax` bytes. */
 export function makeGateway(
-  calls: Calls,
+  { calls, admission }: { readonly calls: Calls; readonly admission: Admission },
   bodies: JsonBodies,
   onError: OnError,
   bytesMax: number,
@@ -57,8 +60,9 @@ export function makeGateway(
       return;
     }
     const rpc = rpcs[name] as unknown as AnyRpc;
-    const unary = (calls.unary as Readonly<Record<string, unknown>>)[name];
-    const stream = (calls.streams as Readonly<Record<string, unknown>>)[name];
+    const unary = (calls.unary as Readonly<Record<string, unknown>>)[name] as AnyUnary;
+    const stream = (calls.streams as Readonly<Record<string, unknown>>)[name] as
+      AnyStream | undefined;
     const observer = observe?.(rpc.path);
     let code: number = grpcStatus.ok;
     const failed = (error: unknown): Failure => {
@@ -71,18 +75,17 @@ export function makeGateway(
     });
     try {
       if (stream !== undefined) {
-        const open = stream as StreamCall<object, object>;
+        const open: AnyStream = (client, caller) => admission.open(name, stream, client, caller);
         const takesMany = rpc.streams === 'both';
         const only = takesMany ? undefined : readJson(rpc.request, await bodyOf(request, bytesMax));
         serveStream(request, response, { rpc, open, only, bodies, bytesMax }, failed);
         return;
       }
-      if (unary === undefined) throw unknownMethod(rpc.path);
       const message = readJson(rpc.request, await bodyOf(request, bytesMax));
       const bytes = rpc.request.encode(message);
       if (bytes.length > bytesMax) throw tooLarge(bytes.length, bytesMax);
       const caller = callerOf(request);
-      const answering = (unary as UnaryCall<object, object>)(message, bytes, caller);
+      const answering = admission.call(name, unary, message, bytes, caller);
       onGone(request, response, () => {
         // Only calls that wait for others can be given up.
         if (response.writableFinished || caller.onCancel === undefined) return;
@@ -123,12 +126,6 @@ function callerOf({ headers, socket }: IncomingMessage): Caller {
   return { metadata: { get }, socket, isJson: true, onCancel: undefined };
 }
 
-function unknownMethod(path: string): GrpcError {
-  const [, service = '', method = ''] = path.split('/');
-  const message = `unknown method ${method} for service ${service}`;
-  return new GrpcError(grpcStatus.unimplemented, message);
-}
-
 async function bodyOf(request: IncomingMessage, bytesMax: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -157,7 +154,7 @@ function serveStream(
     bytesMax,
   }: {
     readonly rpc: AnyRpc;
-    readonly open: StreamCall<object, object>;
+    readonly open: AnyStream;
     /** The request of a call that takes no more than one; then the body was read. */
     readonly only: object | undefined;
     readonly bodies: JsonBodies;

@@ -3,32 +3,33 @@ import { WireError, rpcs } from '@corral/etcd3';
 import type { Rpc, RpcName } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Method, Services, StreamMethod, UnaryMethod } from '@corral/grpc';
+import type { Admission } from './calls/admission.js';
 import type { Calls, StreamCall, UnaryCall } from './calls/calls.js';
 import { whenDone } from './machine/scheduler.js';
 import type { Encoded, MessageEncoder } from './message-encoder.js';
 import { Outbox } from './outbox.js';
 
 type AnyRpc = Rpc<object, object>;
-type OnError = (error: unknown, path: string) => void;
+// From here on a call has any messages: those that etcd3's table has under its name.
+type AnyUnary = UnaryCall<object, object>;
+type AnyStream = StreamCall<object, object>;
+type Named<Call> = [RpcName, Call][];
+
+export type ServiceParts = {
+  readonly calls: Calls;
+  readonly admission: Admission;
+  readonly encoder: MessageEncoder;
+  readonly onError: (error: unknown, path: string) => void;
+};
 
 /** `own` are those that come without a message of etcd. */
-export function grpcServices(
-  calls: Calls,
-  own: Services,
-  encoder: MessageEncoder,
-  onError: OnError,
-): Services {
+export function grpcServices(parts: ServiceParts, own: Services): Services {
   const services = new Map<string, Method>(own);
-  for (const [name, call] of Object.entries(calls.unary)) {
-    const rpc = rpcOf(name);
-    services.set(rpc.path, unaryMethod(rpc, call as unknown as UnaryCall<object, object>, encoder));
+  for (const [name, call] of Object.entries(parts.calls.unary) as Named<AnyUnary>) {
+    services.set(rpcs[name].path, unaryMethod(name, call, parts));
   }
-  for (const [name, call] of Object.entries(calls.streams)) {
-    const rpc = rpcOf(name);
-    const encode = (response: object): Encoded | Promise<Encoded> =>
-      name === 'watch' ? encoder.encodeNews(response) : encoder.encode(rpc.response, response);
-    const open = call as unknown as StreamCall<object, object>;
-    services.set(rpc.path, streamMethod(rpc, open, encode, onError));
+  for (const [name, open] of Object.entries(parts.calls.streams) as Named<AnyStream>) {
+    services.set(rpcs[name].path, streamMethod(name, open, parts));
   }
   return services;
 }
@@ -36,19 +37,16 @@ export function grpcServices(
 const nothingAsked =
   'cardinality violation: received no request message from non-client-streaming RPC';
 
-function rpcOf(name: string): AnyRpc {
-  return rpcs[name as RpcName];
-}
-
 function unaryMethod(
-  { request, response }: AnyRpc,
-  call: UnaryCall<object, object>,
-  encoder: MessageEncoder,
+  name: RpcName,
+  call: AnyUnary,
+  { admission, encoder }: ServiceParts,
 ): UnaryMethod {
+  const { request, response }: AnyRpc = rpcs[name];
   return {
     unary(bytes, context) {
       const asked = decoded(request, bytes, 'grpc: error unmarshalling request');
-      const answer = call(asked, bytes, context);
+      const answer = admission.call(name, call, asked, bytes, context);
       if (!(answer instanceof Promise)) return encoder.encode(response, answer, context);
       return answer.then((late) => encoder.encode(response, late, context));
     },
@@ -56,11 +54,14 @@ function unaryMethod(
 }
 
 function streamMethod(
-  { path, request, streams }: AnyRpc,
-  open: StreamCall<object, object>,
-  encode: (response: object) => Encoded | Promise<Encoded>,
-  onError: OnError,
+  name: RpcName,
+  open: AnyStream,
+  { admission, encoder, onError }: ServiceParts,
 ): StreamMethod {
+  const rpc: AnyRpc = rpcs[name];
+  const { path, request, streams } = rpc;
+  const encode = (response: object): Encoded | Promise<Encoded> =>
+    name === 'watch' ? encoder.encodeNews(response) : encoder.encode(rpc.response, response);
   return {
     stream(call) {
       const fail = (error: unknown): void => {
@@ -82,7 +83,7 @@ function streamMethod(
         end: () => outbox.end(() => call.end()),
         fail,
       };
-      const stream = open(client, call);
+      const stream = admission.open(name, open, client, call);
       let isAsked = false;
       call.onMessage = (bytes) => {
         isAsked = true;

@@ -19,35 +19,23 @@ import type { V3Service } from '../v2/v3-service.js';
 import type { Failover } from '../../config/failover.js';
 import type { V3Settings } from '../../config/v3-settings.js';
 import { AutoCompactor, historyOf } from './auto-compaction.js';
-import { authCalls } from './calls/auth-calls.js';
-import { awaitingTokens } from './calls/late-tokens.js';
+import { callTable } from './call-table.js';
+import { Admission } from './calls/admission.js';
 import { WebTokens } from './calls/web-tokens.js';
 import { CallMetrics } from './call-metrics.js';
-import type { Calls, StreamCall, UnaryCall } from './calls/calls.js';
-import { clusterCalls } from './calls/cluster-calls.js';
 import { healthMethods } from './grpc-health.js';
 import { makeGateway, turnAway } from './gateway.js';
 import { grpcServices } from './grpc-services.js';
 import { JsonBodies } from './json-bodies.js';
 import { MessageEncoder } from './message-encoder.js';
 import { Health } from './health.js';
-import { kvCalls } from './calls/kv-calls.js';
-import { LeaderDemand } from './calls/leader-demand.js';
-import { keepAliveCall, leaseCalls } from './calls/lease-calls.js';
 import { LeaseKeeper } from './calls/lease-keeper.js';
-import { electionCalls, lockCalls } from './locks/queue-calls.js';
-import { ObserveStream } from './locks/observe-call.js';
-import { Queue } from './locks/queue.js';
-import type { QueueParts } from './locks/queue.js';
-import { maintenanceCalls } from './calls/maintenance-calls.js';
-import { SnapshotStream } from './calls/snapshot-call.js';
 import { logOfSlow } from './calls/store-times.js';
 import { renderFeatures, renderStoreMetrics } from './store-metrics.js';
 import { V3Machine } from './machine/v3-machine.js';
 import type { V3MachineOptions } from './machine/v3-machine.js';
 import { V3Member } from './calls/v3-member.js';
 import { Watches } from './calls/watches.js';
-import { refusal } from './calls/refusals.js';
 
 /** A message may be longer than what it puts into the log. */
 const roomBytes = 512 * 1024;
@@ -87,7 +75,7 @@ export class V3Api implements V3Service {
   readonly #connections = new Set<GrpcConnection>();
   readonly #keeper: LeaseKeeper;
   readonly #watches: Watches;
-  readonly #demand: LeaderDemand;
+  readonly #admission: Admission;
   readonly #machine: V3Machine;
   readonly #makeCompactor: () => AutoCompactor | undefined;
   #compactor: AutoCompactor | undefined;
@@ -114,26 +102,20 @@ export class V3Api implements V3Service {
       compaction && new AutoCompactor(historyOf(member), compaction, clock, logger);
     this.#keeper = new LeaseKeeper(member, clock, electionMs);
     this.#watches = new Watches(member, clock, 3 * electionMs);
-    const kv = kvCalls(member);
-    const leases = leaseCalls(member, {
-      prng,
-      ttlMin: Math.ceil((1.5 * electionMs) / 1000),
-      catchUp: () => this.#keeper.catchUp(),
-    });
-    const parts = { member, kv, leases, watches: this.#watches };
-    const all = allCalls(parts, this.#keeper, passwords, webTokens);
-    this.#demand = new LeaderDemand(backend, clock, electionMs);
-    const known = awaitingTokens(all, (caller) => member.callers.tokenOnItsWay(caller));
-    const calls = servedByLearners(this.#demand.guard(known), () => backend.isLearner);
+    const [keeper, watches] = [this.#keeper, this.#watches];
+    const calls = callTable({ member, watches, keeper, passwords, webTokens, prng, electionMs });
+    const admission = new Admission(member, clock, electionMs);
+    this.#admission = admission;
     const onError = (error: unknown, path: string): void => {
       logger.error('a call failed', { call: path, error: errorMessage(error) });
     };
     const health = healthMethods((waiting) => this.#watches.join(waiting));
     const messageBytesMax = member.limits.requestBytes + roomBytes;
+    const encoder = new MessageEncoder(machine.scheduler);
     this.#options = {
       ...grpc,
       observe: metrics.observe,
-      services: grpcServices(calls, health, new MessageEncoder(machine.scheduler), onError),
+      services: grpcServices({ calls, admission, encoder, onError }, health),
       clock,
       onError,
       messageBytesMax,
@@ -142,7 +124,7 @@ export class V3Api implements V3Service {
     this.routes = {
       gateway: settings.gateway
         ? makeGateway(
-            calls,
+            { calls, admission },
             new JsonBodies(machine.scheduler),
             onError,
             messageBytesMax,
@@ -198,7 +180,7 @@ export class V3Api implements V3Service {
     this.#keeper.close();
     this.#compactor?.close();
     this.#watches.close();
-    this.#demand.close();
+    this.#admission.close();
     for (const connection of this.#connections) this.#end(connection);
   }
 
@@ -207,67 +189,6 @@ export class V3Api implements V3Service {
     if (this.#failover === 'etcd') connection.close();
     else void connection.drain();
   }
-}
-
-function allCalls(
-  parts: QueueParts,
-  keeper: LeaseKeeper,
-  passwords: Passwords,
-  webTokens: WebTokens | undefined,
-): Calls {
-  const { member, watches } = parts;
-  const queue = new Queue(parts);
-  return {
-    unary: {
-      ...parts.kv,
-      ...parts.leases,
-      ...clusterCalls(member),
-      ...maintenanceCalls(member),
-      ...authCalls(member, passwords, webTokens),
-      ...lockCalls(parts, queue),
-      ...electionCalls(parts, queue),
-    },
-    streams: {
-      watch: (client, caller) => watches.open(client, caller),
-      snapshot(client, caller) {
-        member.callers.demandRoot(caller);
-        return new SnapshotStream(member, client);
-      },
-      leaseKeepAlive: keepAliveCall(member, keeper),
-      observe: (client, caller) => new ObserveStream(parts, client, caller),
-    },
-  };
-}
-
-type AnyUnary = UnaryCall<object, object>;
-type AnyStream = StreamCall<object, object>;
-
-/**
- * A learner may lag, and does not know whether it does: it tells its status and what it has, and leaves all
- * else to members that vote. (etcd 3.5, v3rpc/interceptor.go) `isLearner`: whether this member is one now.
- */
-function servedByLearners({ unary, streams }: Calls, isLearner: () => boolean): Calls {
-  const guardedUnary: Record<string, AnyUnary> = {};
-  for (const [name, call] of Object.entries(unary as Record<string, AnyUnary>)) {
-    guardedUnary[name] = (request, bytes, caller) => {
-      if (isLearner() && !isLocal(name, request)) throw refusal('notForLearners');
-      return call(request, bytes, caller);
-    };
-  }
-  const guardedStreams: Record<string, AnyStream> = {};
-  for (const [name, open] of Object.entries(streams as Record<string, AnyStream>)) {
-    guardedStreams[name] = (client, caller) => {
-      if (isLearner() && name !== 'snapshot') throw refusal('notForLearners');
-      return open(client, caller);
-    };
-  }
-  return { unary: guardedUnary, streams: guardedStreams };
-}
-
-/** Answered with what this member has, without asking others. */
-function isLocal(name: string, request: object): boolean {
-  const isPlainRead = 'serializable' in request && request.serializable === true;
-  return name === 'status' || (name === 'range' && isPlainRead);
 }
 
 /** These say how a message is sent in HTTP/1.1. */

@@ -4,13 +4,16 @@ import { createServer } from 'node:http';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { GrpcError } from '@corral/grpc';
+import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
+import { Admission } from '../../../src/api/v3/calls/admission.js';
 import type { Calls } from '../../../src/api/v3/calls/calls.js';
 import { makeGateway } from '../../../src/api/v3/gateway.js';
 import { JsonBodies } from '../../../src/api/v3/json-bodies.js';
 import { Scheduler } from '../../../src/api/v3/machine/scheduler.js';
 import { exchange, open } from '../../support/exchange.js';
 import { sharedMember } from '../../support/member.js';
+import { idleBackend } from '../../support/served-backend.js';
 
 const member = sharedMember(['--enable-v3']);
 const generous = sharedMember(['--enable-v3', '--max-request-bytes', '10485760']);
@@ -27,8 +30,10 @@ describe('the JSON gateway', () => {
       },
     });
     const bodies = new JsonBodies(new Scheduler(setImmediate, () => undefined));
-    const calls = { unary: {}, streams: { leaseKeepAlive } };
-    const gateway = makeGateway(calls, bodies, () => undefined, 1_000);
+    const calls = { unary: {}, streams: { leaseKeepAlive } } as Calls;
+    const callers = { tokenOnItsWay: () => undefined };
+    const admission = new Admission({ backend: idleBackend, callers }, new ManualClock(), 1_000);
+    const gateway = makeGateway({ calls, admission }, bodies, () => undefined, 1_000);
     const server = createServer((request, response) => {
       void gateway(request, response, request.url ?? '');
     }).listen(0, '127.0.0.1');

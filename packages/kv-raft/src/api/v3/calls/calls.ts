@@ -43,14 +43,15 @@ export type StreamName = 'watch' | 'leaseKeepAlive' | 'snapshot' | 'observe';
 type MessagesOf<Name extends RpcName> =
   (typeof rpcs)[Name] extends Rpc<infer Request, infer Response> ? [Request, Response] : never;
 
-/** Calls by their names in etcd3's table. */
+/** Some calls, by their names in etcd3's table. */
 export type UnaryCalls = {
   readonly [Name in Exclude<RpcName, StreamName>]?: UnaryCall<
     MessagesOf<Name>[0],
     MessagesOf<Name>[1]
   >;
 };
-export type StreamCalls = {
-  readonly [Name in StreamName]?: StreamCall<MessagesOf<Name>[0], MessagesOf<Name>[1]>;
+type StreamCalls = {
+  readonly [Name in StreamName]: StreamCall<MessagesOf<Name>[0], MessagesOf<Name>[1]>;
 };
-export type Calls = { readonly unary: UnaryCalls; readonly streams: StreamCalls };
+/** All of them. */
+export type Calls = { readonly unary: Required<UnaryCalls>; readonly streams: StreamCalls };

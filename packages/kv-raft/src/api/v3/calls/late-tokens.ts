@@ -1,43 +1,28 @@
-// Lets calls wait whose token is on its way from another member. With it, or without users, nothing waits.
-import type { Calls, Client, OpenStream, StreamCall, UnaryCall } from './calls.js';
-import { refusal } from './refusals.js';
+// Calls that wait until their token has arrived from another member.
 import type { Caller } from './callers.js';
+import type { Client, OpenStream } from './calls.js';
+import { refusal } from './refusals.js';
 
-type AnyUnary = UnaryCall<object, object>;
-type AnyStream = StreamCall<object, object>;
-type OnItsWay = (caller: Caller) => Promise<void> | undefined;
-
-export function awaitingTokens({ unary, streams }: Calls, onItsWay: OnItsWay): Calls {
-  const late = (call: AnyUnary): AnyUnary => {
-    return (request, bytes, caller) => {
-      const arrival = onItsWay(caller);
-      if (arrival === undefined) return call(request, bytes, caller);
-      const kept = Buffer.from(bytes);
-      let isGone = false;
-      caller.onCancel = () => (isGone = true);
-      return arrival.then(() => {
-        if (isGone) throw refusal('requestCanceled');
-        return call(request, kept, caller);
-      });
-    };
-  };
-  const lateStream = (open: AnyStream): AnyStream => {
-    return (client, caller) => {
-      const arrival = onItsWay(caller);
-      if (arrival === undefined) return open(client, caller);
-      return openLater(() => open(client, caller), arrival, client);
-    };
-  };
-  return {
-    unary: mapped(unary as Record<string, AnyUnary>, late),
-    streams: mapped(streams as Record<string, AnyStream>, lateStream),
-  };
+/** `call` gets a copy of the bytes, which outlives the request. */
+export function callLater<Answer>(
+  arrival: Promise<void>,
+  call: (bytes: Uint8Array) => Answer | Promise<Answer>,
+  bytes: Uint8Array,
+  caller: Caller,
+): Promise<Answer> {
+  const kept = Buffer.from(bytes);
+  let isGone = false;
+  caller.onCancel = () => (isGone = true);
+  return arrival.then(() => {
+    if (isGone) throw refusal('requestCanceled');
+    return call(kept);
+  });
 }
 
 /** Requests that come meanwhile are served when the stream is open. */
-function openLater(
-  open: () => OpenStream<object>,
+export function openLater(
   arrival: Promise<void>,
+  open: () => OpenStream<object>,
   client: Client<object>,
 ): OpenStream<object> {
   let stream: OpenStream<object> | undefined;
@@ -66,8 +51,4 @@ function openLater(
       stream?.closed?.();
     },
   };
-}
-
-function mapped<One>(all: Readonly<Record<string, One>>, change: (one: One) => One) {
-  return Object.fromEntries(Object.entries(all).map(([name, one]) => [name, change(one)]));
 }

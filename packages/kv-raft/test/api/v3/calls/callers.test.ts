@@ -2,11 +2,12 @@
 import { ManualClock } from '@corral/kit/testing';
 import { AuthStore } from '@corral/mvcc';
 import { expect, it } from 'vitest';
+import { Admission } from '../../../../src/api/v3/calls/admission.js';
 import { Callers } from '../../../../src/api/v3/calls/callers.js';
 import type { Caller } from '../../../../src/api/v3/calls/callers.js';
-import { awaitingTokens } from '../../../../src/api/v3/calls/late-tokens.js';
 import { Tokens } from '../../../../src/api/v3/machine/tokens.js';
 import { anyone } from '../../../support/anyone.js';
+import { idleBackend } from '../../../support/served-backend.js';
 
 it('lets calls and streams wait for what the log has yet to tell, and no others', async () => {
   const auth = new AuthStore();
@@ -21,41 +22,32 @@ it('lets calls and streams wait for what the log has yet to tell, and no others'
   });
   const callerWith = (token: string): Caller => ({ ...anyone, metadata: { get: () => token } });
   const seen: unknown[] = [];
-  const { unary, streams } = awaitingTokens(
-    {
-      unary: {
-        put(request, _bytes, caller) {
-          seen.push([request.key, callers.askerOf(caller).name]);
-          return {};
-        },
-      },
-      streams: {
-        leaseKeepAlive: (_client, caller) => ({
-          take: ({ id }) => seen.push([id, callers.askerOf(caller).name]),
-        }),
-      },
-    },
-    (caller) => callers.tokenOnItsWay(caller),
-  );
-  const put = { key: 'a', value: '', lease: 0n, prevKv: false, ignoreValue: false };
-  const ask = (token: string): unknown =>
-    unary.put!({ ...put, ignoreLease: false }, Buffer.alloc(0), callerWith(token));
+  const admission = new Admission({ backend: idleBackend, callers }, new ManualClock(), 1_000);
+  const put = (request: object, _bytes: Uint8Array, caller: Caller): object => {
+    seen.push([request, callers.askerOf(caller).name]);
+    return {};
+  };
+  const keepAlive = (_client: object, caller: Caller) => ({
+    take: (request: object) => seen.push([request, callers.askerOf(caller).name]),
+  });
+  const ask = (caller: Caller): unknown =>
+    admission.call('put', put, { key: 'a' }, Buffer.alloc(0), caller);
   const client = { send: () => true, end: () => undefined, fail: (why: unknown) => seen.push(why) };
 
-  const answer = ask('t.10');
-  streams.leaseKeepAlive!(client, callerWith('t.10')).take({ id: 7n });
-  expect(() => ask('old.9')).toThrow('invalid auth token');
+  const answer = ask(callerWith('t.10'));
+  admission.open('leaseKeepAlive', keepAlive, client, callerWith('t.10')).take({ id: 7n });
+  expect(() => ask(callerWith('old.9'))).toThrow('invalid auth token');
   expect(seen).toEqual([]);
   tokens.add('t.10', 'root');
   const gone = callerWith('t.11');
-  const left = unary.put!({ ...put, ignoreLease: false }, Buffer.alloc(0), gone);
+  const left = ask(gone);
   gone.onCancel?.();
   for (const tell of arrived) tell();
   await answer;
   await expect(left).rejects.toThrow('request canceled');
 
   expect(seen).toEqual([
-    ['a', 'root'],
-    [7n, 'root'],
+    [{ key: 'a' }, 'root'],
+    [{ id: 7n }, 'root'],
   ]);
 });

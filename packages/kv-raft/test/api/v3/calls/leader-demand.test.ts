@@ -1,9 +1,9 @@
 // Calls of clients that want a member with a leader, on virtual time.
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { LeaderDemand } from '../../../../src/api/v3/calls/leader-demand.js';
+import { Admission } from '../../../../src/api/v3/calls/admission.js';
 import type { Caller } from '../../../../src/api/v3/calls/callers.js';
-import type { Calls, Client, OpenStream } from '../../../../src/api/v3/calls/calls.js';
+import type { Client, OpenStream } from '../../../../src/api/v3/calls/calls.js';
 import type { Failover } from '../../../../src/config/failover.js';
 import { anyone } from '../../../support/anyone.js';
 import { idleBackend } from '../../../support/served-backend.js';
@@ -29,15 +29,14 @@ function guarded(failover: Failover) {
       };
     },
   };
-  const demand = new LeaderDemand(backend, clock, 1_000);
-  onTestFinished(() => demand.close());
+  const callers = { tokenOnItsWay: () => undefined };
+  const admission = new Admission({ backend, callers }, clock, 1_000);
+  onTestFinished(() => admission.close());
   const closed: string[] = [];
   const watch = (client: Client<object>): OpenStream<object> => ({
     take: () => client.end(),
     closed: () => closed.push('watch'),
   });
-  const calls = { unary: { range: () => ({ count: 1 }) }, streams: { watch } } as unknown as Calls;
-  const { unary, streams } = demand.guard(calls);
   const errors: unknown[] = [];
   const client = {
     send: () => true,
@@ -48,8 +47,9 @@ function guarded(failover: Failover) {
     clock,
     closed,
     errors,
-    ask: (caller: Caller) => unary.range!({} as never, Buffer.alloc(0), caller),
-    open: (caller: Caller) => streams.watch!(client, caller),
+    ask: (caller: Caller) =>
+      admission.call('range', () => ({ count: 1 }), {}, Buffer.alloc(0), caller),
+    open: (caller: Caller) => admission.open('watch', watch, client, caller),
     lose: () => (lostAt = clock.now()),
     find: () => (lostAt = undefined),
   };
@@ -89,7 +89,7 @@ describe("with etcd's failover", () => {
     const { clock, errors, find, lose, open } = guarded('etcd');
     open(asking);
     open(asking).closed?.();
-    open(asking).take({} as never);
+    open(asking).take({});
 
     lose();
     await clock.advance(2_500);

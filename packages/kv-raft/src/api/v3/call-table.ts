@@ -1,0 +1,114 @@
+// All calls of the v3 API, by their names in etcd3's table: "go to definition" leads from each to what it does.
+// gRPC and the JSON gateway serve this table, and let `Admission` make each call.
+import type { Prng } from '@corral/kit';
+import type { Passwords } from '../../auth/passwords.js';
+import { authCalls } from './calls/auth-calls.js';
+import type { Calls } from './calls/calls.js';
+import { clusterCalls } from './calls/cluster-calls.js';
+import { kvCalls } from './calls/kv-calls.js';
+import { keepAliveCall, leaseCalls } from './calls/lease-calls.js';
+import type { LeaseKeeper } from './calls/lease-keeper.js';
+import { maintenanceCalls } from './calls/maintenance-calls.js';
+import { SnapshotStream } from './calls/snapshot-call.js';
+import type { V3Member } from './calls/v3-member.js';
+import type { Watches } from './calls/watches.js';
+import type { WebTokens } from './calls/web-tokens.js';
+import { ObserveStream } from './locks/observe-call.js';
+import { electionCalls, lockCalls } from './locks/queue-calls.js';
+import { Queue } from './locks/queue.js';
+import type { QueueParts } from './locks/queue.js';
+
+export type CallParts = {
+  readonly member: V3Member;
+  readonly watches: Watches;
+  readonly keeper: LeaseKeeper;
+  readonly passwords: Passwords;
+  readonly webTokens: WebTokens | undefined;
+  readonly prng: Prng;
+  readonly electionMs: number;
+};
+
+export function callTable(parts: CallParts): Calls {
+  const { member, watches, keeper, prng, electionMs } = parts;
+  const kv = kvCalls(member);
+  const leases = leaseCalls(member, {
+    prng,
+    ttlMin: Math.ceil((1.5 * electionMs) / 1000),
+    catchUp: () => keeper.catchUp(),
+  });
+  const ofQueues = { member, kv, leases, watches };
+  return {
+    unary: unaryCalls(parts, ofQueues),
+    streams: {
+      watch: (client, caller) => watches.open(client, caller),
+      leaseKeepAlive: keepAliveCall(member, keeper),
+      snapshot(client, caller) {
+        member.callers.demandRoot(caller);
+        return new SnapshotStream(member, client);
+      },
+      observe: (client, caller) => new ObserveStream(ofQueues, client, caller),
+    },
+  };
+}
+
+function unaryCalls({ passwords, webTokens }: CallParts, ofQueues: QueueParts): Calls['unary'] {
+  const { member, kv, leases } = ofQueues;
+  const cluster = clusterCalls(member);
+  const maintenance = maintenanceCalls(member);
+  const auth = authCalls(member, passwords, webTokens);
+  const queue = new Queue(ofQueues);
+  const locks = lockCalls(ofQueues, queue);
+  const elections = electionCalls(ofQueues, queue);
+  return {
+    range: kv.range,
+    put: kv.put,
+    deleteRange: kv.deleteRange,
+    txn: kv.txn,
+    compact: kv.compact,
+
+    leaseGrant: leases.leaseGrant,
+    leaseRevoke: leases.leaseRevoke,
+    leaseTimeToLive: leases.leaseTimeToLive,
+    leaseLeases: leases.leaseLeases,
+
+    memberList: cluster.memberList,
+    memberAdd: cluster.memberAdd,
+    memberRemove: cluster.memberRemove,
+    memberUpdate: cluster.memberUpdate,
+    memberPromote: cluster.memberPromote,
+
+    status: maintenance.status,
+    alarm: maintenance.alarm,
+    moveLeader: maintenance.moveLeader,
+    hash: maintenance.hash,
+    hashKv: maintenance.hashKv,
+    defragment: maintenance.defragment,
+    downgrade: maintenance.downgrade,
+
+    authenticate: auth.authenticate,
+    authStatus: auth.authStatus,
+    authEnable: auth.authEnable,
+    authDisable: auth.authDisable,
+    userAdd: auth.userAdd,
+    userGet: auth.userGet,
+    userList: auth.userList,
+    userDelete: auth.userDelete,
+    userChangePassword: auth.userChangePassword,
+    userGrantRole: auth.userGrantRole,
+    userRevokeRole: auth.userRevokeRole,
+    roleAdd: auth.roleAdd,
+    roleGet: auth.roleGet,
+    roleList: auth.roleList,
+    roleDelete: auth.roleDelete,
+    roleGrantPermission: auth.roleGrantPermission,
+    roleRevokePermission: auth.roleRevokePermission,
+
+    lock: locks.lock,
+    unlock: locks.unlock,
+
+    campaign: elections.campaign,
+    proclaim: elections.proclaim,
+    leader: elections.leader,
+    resign: elections.resign,
+  };
+}
