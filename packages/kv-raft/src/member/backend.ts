@@ -42,8 +42,8 @@ export type RequestFailure =
   /** A command of the v3 API, which not all members understand. */
   | 'E_V3_MEMBERS';
 
-export type V3Outcome =
-  /** What the machine of the v3 API gave. */
+export type ProposalOutcome =
+  /** With what the machine gave that the request is for. */
   | { readonly ok: true; readonly answer: unknown }
   | {
       readonly ok: false;
@@ -144,7 +144,7 @@ export interface Backend {
    * The same for a command of the v3 API, with the answer of its machine. However often it is proposed on
    * its way, it counts once.
    */
-  writeV3(command: V3Command): Promise<V3Outcome>;
+  writeV3(command: V3Command): Promise<ProposalOutcome>;
   /** Resolves when this member has applied everything that was acknowledged before the call. */
   readBarrier(): Promise<
     { readonly ok: true } | { readonly ok: false; readonly failure: RequestFailure }

@@ -9,9 +9,9 @@ import type {
   FollowerStats,
   Member,
   MemberOutcome,
+  ProposalOutcome,
   RaftView,
   SelfStats,
-  V3Outcome,
   WriteOutcome,
 } from './backend.js';
 import { runtimeMemberId } from './ids.js';
@@ -19,7 +19,7 @@ import type { EtcdServerOptions } from './etcd-server-options.js';
 import { handOverTo } from './hand-over.js';
 import type { Leadership } from './leadership.js';
 import type { MemberChanges } from './member-changes.js';
-import type { ProposalOutcome, Proposals } from './proposals.js';
+import type { Proposals } from './proposals.js';
 import type { RaftStats } from './raft-stats.js';
 import type { ReadOutcome, Reads } from './read-barrier.js';
 import type { Request, V3Command } from '../disk/request-codec.js';
@@ -115,13 +115,12 @@ export class MemberBackend implements Backend {
     const outcome = await this.#propose(command);
     if (!outcome.ok) return outcome;
     // What the machine of v2 gives.
-    const result = outcome.result as CommandResult | undefined;
+    const result = outcome.answer as CommandResult | undefined;
     return result ?? { ok: false, failure: 'E_RAFT_CANCELLED' };
   }
 
-  async writeV3(command: V3Command): Promise<V3Outcome> {
-    const outcome = await this.#propose({ kind: 'v3', ...command });
-    return outcome.ok ? { ok: true, answer: outcome.result } : outcome;
+  writeV3({ type, bytes }: V3Command): Promise<ProposalOutcome> {
+    return this.#propose({ kind: 'v3', type, bytes });
   }
 
   readBarrier(): Promise<ReadOutcome> {

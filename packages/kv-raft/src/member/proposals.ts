@@ -2,15 +2,10 @@
 // was applied on this member or its time is over. Whether it is proposed again when its leader is lost is
 // the business of failover.ts: the session and sequence inside make a second copy harmless.
 import type { Clock } from '@corral/kit';
-import type { RequestFailure } from './backend.js';
+import type { ProposalOutcome, RequestFailure } from './backend.js';
 import type { MemberMetrics } from './member-metrics.js';
 import { encodeRequest } from '../disk/request-codec.js';
 import type { Request } from '../disk/request-codec.js';
-
-export type ProposalOutcome =
-  /** With what the machine gave that the request is for. */
-  | { readonly ok: true; readonly result: unknown }
-  | { readonly ok: false; readonly failure: RequestFailure; readonly message?: string | undefined };
 
 export type Unanswered = {
   readonly data: Uint8Array;
@@ -178,10 +173,10 @@ export class Proposals {
   }
 
   /** A request of this session was applied. */
-  settle(sequence: number, result: unknown): void {
+  settle(sequence: number, answer: unknown): void {
     const pending = this.#pending.get(sequence);
     if (this.#options.limits.asEtcd && pending !== undefined && this.#isOver(pending)) return;
-    this.#finish(sequence, { ok: true, result });
+    this.#finish(sequence, { ok: true, answer });
   }
 
   /** Ends every request whose time is over, and queues again what may have got lost. */

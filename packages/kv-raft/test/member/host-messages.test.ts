@@ -2,11 +2,10 @@
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { encodeRequest } from '../../src/disk/request-codec.js';
-import type { MemberRefusal } from '../../src/member/backend.js';
+import type { MemberRefusal, ProposalOutcome } from '../../src/member/backend.js';
 import { ForwardedRequests } from '../../src/member/forwarded-requests.js';
 import type { ChangeRequest } from '../../src/member/member-changes.js';
 import { Proposals } from '../../src/member/proposals.js';
-import type { ProposalOutcome } from '../../src/member/proposals.js';
 import type { HostMessage } from '../../src/peer/transport.js';
 import { set, turns } from '../support/test-cluster.js';
 

@@ -5,7 +5,8 @@ import { describe, expect, it } from 'vitest';
 import { Applier } from '../../src/member/applier.js';
 import { Housekeeping } from '../../src/member/housekeeping.js';
 import { clusterVersionCommand, publishCommand } from '../../src/member/members.js';
-import type { ProposalOutcome, Proposals } from '../../src/member/proposals.js';
+import type { ProposalOutcome } from '../../src/member/backend.js';
+import type { Proposals } from '../../src/member/proposals.js';
 import { entryLevel } from '../../src/disk/entry-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import type { Request } from '../../src/disk/request-codec.js';
@@ -67,7 +68,7 @@ class Home {
     const taken = this.#proposals.splice(0);
     for (const { request, resolve } of taken) {
       if (succeeds) this.apply(request);
-      resolve(succeeds ? { ok: true, result: undefined } : refused);
+      resolve(succeeds ? { ok: true, answer: undefined } : refused);
     }
     await this.clock.advance(0);
     return taken.map(({ request }) => textOf(request));

@@ -6,7 +6,7 @@ import { Applier } from '../../src/member/applier.js';
 import { runtimeMemberId } from '../../src/member/ids.js';
 import { MemberBackend } from '../../src/member/member-backend.js';
 import type { BackendParts } from '../../src/member/member-backend.js';
-import type { ProposalOutcome } from '../../src/member/proposals.js';
+import type { ProposalOutcome } from '../../src/member/backend.js';
 import { RaftStats } from '../../src/member/raft-stats.js';
 import type { ReadOutcome } from '../../src/member/read-barrier.js';
 import { nobody } from '../support/applying.js';
@@ -57,7 +57,7 @@ async function made(facts: Facts = {}) {
     },
     applier,
     core: { role: 'follower', term: 3, commit: 4, leader: 'b2', ...facts.core },
-    proposals: { add: ask('propose', facts.outcome ?? { ok: true, result: undefined }), size: 7 },
+    proposals: { add: ask('propose', facts.outcome ?? { ok: true, answer: undefined }), size: 7 },
     reads: { wait: ask('read', read) },
     v3Reads: { wait: ask('readV3', read) },
     changes: { ask: ask('change', { ok: true }) },
@@ -109,10 +109,10 @@ describe('a request', () => {
   const refused = { ok: false, failure: 'E_RAFT_TIMEOUT' } as const;
 
   it.each([
-    ['its result', { ok: true, result: answer }, answer, { ok: true, answer }],
+    ['its result', { ok: true, answer }, answer, { ok: true, answer }],
     [
       'a failure where there is none',
-      { ok: true, result: undefined },
+      { ok: true, answer: undefined },
       { ok: false, failure: 'E_RAFT_CANCELLED' },
       { ok: true, answer: undefined },
     ],

@@ -1,7 +1,8 @@
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { Proposals } from '../../src/member/proposals.js';
-import type { ProposalOutcome, Unanswered } from '../../src/member/proposals.js';
+import type { ProposalOutcome } from '../../src/member/backend.js';
+import type { Unanswered } from '../../src/member/proposals.js';
 import { MemberMetrics } from '../../src/member/member-metrics.js';
 import { encodeRequest, readRequestId } from '../../src/disk/request-codec.js';
 import { set, turns } from '../support/test-cluster.js';
@@ -106,7 +107,7 @@ describe('requests without an answer', () => {
     proposals.requeue(1);
     proposals.settle(1, undefined);
 
-    expect(await outcomeOf(asked)).toEqual({ ok: true, result: 7 });
+    expect(await outcomeOf(asked)).toEqual({ ok: true, answer: 7 });
     expect([proposals.size, taken(proposals)]).toEqual([0, []]);
   });
 
@@ -143,7 +144,7 @@ describe('requests without an answer', () => {
     await clock.advance(1);
     proposals.expire(late);
 
-    expect(await outcomeOf(sent)).toEqual({ ok: true, result: 'applied' });
+    expect(await outcomeOf(sent)).toEqual({ ok: true, answer: 'applied' });
     expect(await outcomeOf(waiting)).toEqual({ ok: false, failure: 'E_RAFT_TIMEOUT' });
   });
 
@@ -175,7 +176,7 @@ describe('requests without an answer', () => {
     proposals.settle(1, undefined);
     const taken = await outcomeOf(proposals.add(set('c')));
 
-    expect(await first).toEqual({ ok: true, result: undefined });
+    expect(await first).toEqual({ ok: true, answer: undefined });
     expect(refused).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
     expect(taken).toBe('open');
   });
@@ -278,7 +279,7 @@ describe('requests without an answer', () => {
 
   it.each([
     [true, { ok: false, failure: 'E_RAFT_TIMEOUT' }],
-    [false, { ok: true, result: undefined }],
+    [false, { ok: true, answer: undefined }],
   ])('that were applied too late have failed in the way of etcd: %s', async (asEtcd, outcome) => {
     const { clock, proposals } = make({ asEtcd, resendMs: Infinity });
     const inTime = proposals.add(set('a'));
@@ -292,7 +293,7 @@ describe('requests without an answer', () => {
     proposals.settle(2, undefined);
     proposals.expire(late);
 
-    expect(await outcomeOf(inTime)).toEqual({ ok: true, result: undefined });
+    expect(await outcomeOf(inTime)).toEqual({ ok: true, answer: undefined });
     expect(await outcomeOf(tooLate)).toEqual(outcome);
   });
 

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { encodeRequest, readRequestId } from '../../src/disk/request-codec.js';
 import { pendingBytesMax } from '../../src/member/limits.js';
 import { Proposals } from '../../src/member/proposals.js';
-import type { ProposalOutcome } from '../../src/member/proposals.js';
+import type { ProposalOutcome } from '../../src/member/backend.js';
 import { Proposer } from '../../src/member/proposer.js';
 import { set, turns } from '../support/test-cluster.js';
 

@@ -93,10 +93,6 @@ export class V3Api implements V3Service {
     const metrics = new CallMetrics(settings.timesCalls ? clock : undefined);
     this.#metrics = metrics;
     const member = new V3Member(backend, machine, clock, limits, webTokens);
-    machine.onApplied = (command, result, startedAt) => {
-      member.counts.applied(command, result);
-      member.times.applied(command.type, result, startedAt);
-    };
     member.times.onSlow = logOfSlow(logger, clock);
     this.#makeCompactor = () =>
       compaction && new AutoCompactor(historyOf(member), compaction, clock, logger);

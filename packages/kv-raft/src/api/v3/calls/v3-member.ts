@@ -2,7 +2,7 @@
 import type { ResponseHeader } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
 import type { Result } from '@corral/mvcc';
-import type { Backend, V3Outcome } from '../../../member/backend.js';
+import type { Backend, ProposalOutcome } from '../../../member/backend.js';
 import type { V3Command } from '../../../disk/request-codec.js';
 import { Callers } from './callers.js';
 import type { Caller } from './callers.js';
@@ -52,6 +52,10 @@ export class V3Member {
     this.machine = machine;
     this.id = idOf(backend.memberId);
     this.#clusterId = idOf(backend.clusterId);
+    machine.onApplied = (command, result, startedAt) => {
+      this.counts.applied(command, result);
+      this.times.applied(command.type, result, startedAt);
+    };
     const log = {
       appliedIndex: () => backend.raft.appliedIndex,
       catchUp: () => this.catchUp(),
@@ -132,7 +136,7 @@ export class V3Member {
   }
 }
 
-function isTooEarly(outcome: V3Outcome): boolean {
+function isTooEarly(outcome: ProposalOutcome): boolean {
   return !outcome.ok && outcome.failure === 'E_V3_MEMBERS';
 }
 

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { commandType } from '../../../../src/api/v3/machine/commands.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 import { V3Member } from '../../../../src/api/v3/calls/v3-member.js';
-import type { Backend, V3Outcome } from '../../../../src/member/backend.js';
+import type { Backend, ProposalOutcome } from '../../../../src/member/backend.js';
 import type { V3Command } from '../../../../src/disk/request-codec.js';
 import { anyone } from '../../../support/anyone.js';
 
@@ -13,7 +13,7 @@ it('a write that has to wait for the members is the same afterwards, whatever it
   const clock = new ManualClock();
   const machine = new V3Machine({ clock, defer: (run) => void setImmediate(run) });
   const proposed: string[] = [];
-  const writeV3 = ({ bytes }: V3Command): Promise<V3Outcome> => {
+  const writeV3 = ({ bytes }: V3Command): Promise<ProposalOutcome> => {
     proposed.push(putRequest.decode(bytes).key);
     return Promise.resolve(
       proposed.length === 1
