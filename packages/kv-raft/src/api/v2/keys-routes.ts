@@ -280,7 +280,9 @@ function readForm(
     return { ok, error: limits.formBytes > 0 ? { ...error, status: 413 } : error };
   }
   const parsed = parseForm(body.toString('utf8'));
-  return parsed.ok ? { ...parsed, isIgnored: false } : badForm(parsed.message);
+  return parsed.ok
+    ? { ok: true, values: parsed.values, isIgnored: false }
+    : badForm(parsed.message);
 }
 
 /** The largest form that is read. */

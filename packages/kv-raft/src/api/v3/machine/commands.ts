@@ -51,8 +51,12 @@ type AskedCommand = V3Command & {
 };
 
 export function readAsked(command: V3Command): AskedCommand {
-  if (command.type !== commandType.asked) return { ...command, asker: nobody, isPlain: true };
   const { bytes } = command;
+  if (command.type !== commandType.asked) {
+    // No spread: with more properties behind one, V8 makes new hidden classes each time, which only a full
+    // collection frees.
+    return { asker: nobody, isPlain: true, type: command.type, bytes };
+  }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const end = bytes.length < 4 ? Infinity : 4 + view.getUint32(0);
   const type = bytes[end];
