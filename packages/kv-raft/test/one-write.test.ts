@@ -1,0 +1,31 @@
+// The page that follows a write names functions, each as a link to its file.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+
+const folder = join(import.meta.dirname, '../src');
+const [page = ''] = readFileSync(join(folder, 'README.md'), 'utf8').split('\n## ');
+
+/** `name` is a function or a class of the file, or a method of one of them behind a dot. */
+function declares(source: string, name: string): boolean {
+  const [outer = '', inner] = name.split('.');
+  const declaration = new RegExp(`^(export )?(async )?(function|class) ${outer}\\b[^]*?^}$`, 'm');
+  const body = declaration.exec(source)?.[0];
+  if (body === undefined || inner === undefined) return body !== undefined;
+  return new RegExp(`^ {2,4}(async |readonly )?${inner}([(<]|: .* =>)`, 'm').test(body);
+}
+
+it('each function on the page is in the file that its link leads to', () => {
+  const links = [...page.matchAll(/\[`([^`]+)`\]\(([^)]+)\)/g)];
+
+  const untrue = links
+    .filter(([, name = '', file = '']) => !declares(readFileSync(join(folder, file), 'utf8'), name))
+    .map(([link]) => link);
+
+  expect(links.length).toBeGreaterThan(0);
+  expect(untrue).toEqual([]);
+});
+
+it('the page names no method without such a link', () => {
+  expect(page.match(/(?<!\[)`\w+\.#?\w+`/g)).toBeNull();
+});
