@@ -82,6 +82,7 @@ async function play(
         },
       };
       const figures = await row.play(context);
+      if (figures.length === 0) continue;
       // Goals are ratios to etcd.
       const asked = options.against === undefined ? figures : figures.map(withoutGoal);
       const result = { id: row.id, what: row.what, etcd: theirs.version, figures: asked };

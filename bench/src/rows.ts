@@ -2,6 +2,7 @@
 import type { Row } from './row.js';
 import { failoverRows } from './rows/failover.js';
 import { growthRows } from './rows/growth.js';
+import { kubernetesRows } from './rows/kubernetes.js';
 import { largeRows } from './rows/large.js';
 import { loadRows } from './rows/load.js';
 import { memoryRows } from './rows/memory.js';
@@ -16,6 +17,7 @@ export const rows: readonly Row[] = [
   ...loadRows,
   ...proxyRows,
   ...v3Rows,
+  ...kubernetesRows,
   ...watchRows,
   ...profileRows,
   ...startRows,
