@@ -15,6 +15,12 @@ export type Call = {
   readonly message: Uint8Array;
 };
 
+type Load = {
+  readonly urls: readonly string[];
+  readonly callers: number;
+  readonly seconds: number;
+};
+
 const connectionsPerMember = 2;
 const headers = ['content-type: application/grpc', 'te: trailers'].flatMap((one) => ['-H', one]);
 
@@ -22,20 +28,17 @@ const headers = ['content-type: application/grpc', 'te: trailers'].flatMap((one)
 export async function loadCalls(
   folder: string,
   call: Call,
-  to: { readonly urls: readonly string[]; readonly callers: number; readonly seconds: number },
+  { urls, callers, seconds }: Load,
 ): Promise<LoadResult> {
-  const { urls, callers, seconds } = to;
-  const data = join(folder, call.name);
-  writeFileSync(data, framed(call.message));
-  // Callers of one connection come in equal numbers.
-  const pairs = callers / connectionsPerMember;
+  // All files are written before the first process reads one.
+  const words = urls.map((url) => wordsOf(folder, call, url));
   const parts = await Promise.all(
     urls.map(async (url, i) => {
-      const streams = Math.floor((pairs + i) / urls.length);
-      const to = ['-d', data, ...headers, `${url}${call.path}`];
+      const streams = streamsOf(i, urls, callers);
+      const to = words[i] ?? [];
       const probe = readSummary(await h2load(['-n', '1', ...to]));
       if (probe.dataBytes === 0) throw new Error(`${url} refuses ${call.path}`);
-      const log = `${data}-${i}.log`;
+      const log = join(folder, `${call.name}-${i}.log`);
       const load = ['-D', `${seconds}`, '-c', `${connectionsPerMember}`, '-m', `${streams}`];
       const { requests, dataBytes } = readSummary(
         await h2load([...load, '--log-file', log, ...to]),
@@ -55,6 +58,58 @@ export async function loadCalls(
     p99Ms: Math.max(...parts.map(({ p99Ms }) => p99Ms)),
     errors: sum(parts, ({ errors }) => errors),
   };
+}
+
+/** Makes a call so many times, one after the other. */
+export async function callTimes(
+  folder: string,
+  call: Call,
+  { url, times }: { readonly url: string; readonly times: number },
+): Promise<void> {
+  await h2load(['-n', `${times}`, ...wordsOf(folder, call, url)]);
+}
+
+/** When a call was sent and when its answer was there, in ms since 1970. */
+export type Timed = { readonly sentAt: number; readonly doneAt: number };
+
+/**
+ * The load of `loadCalls` with a process for each connection, which says its number in `header`. Gives the calls of
+ * each connection in the order in which they were sent.
+ */
+export function timeCalls(
+  folder: string,
+  call: Call,
+  { urls, callers, seconds, header }: Load & { readonly header: string },
+): Promise<Timed[][]> {
+  const connections = urls.flatMap((url, i) => {
+    const words = ['-m', `${streamsOf(i, urls, callers)}`, ...wordsOf(folder, call, url)];
+    return Array.from({ length: connectionsPerMember }, () => words);
+  });
+  return Promise.all(
+    connections.map(async (words, i) => {
+      const log = join(folder, `${call.name}-${i}.log`);
+      await h2load(['-D', `${seconds}`, '-H', `${header}: ${i}`, '--log-file', log, ...words]);
+      const lines = readFileSync(log, 'latin1').trimEnd().split('\n');
+      rmSync(log);
+      const timed = lines.map((line) => {
+        const sentAt = Number(line.split('\t')[0]) / 1000;
+        return { sentAt, doneAt: sentAt + msOf(line) };
+      });
+      return timed.sort((a, b) => a.sentAt - b.sentAt);
+    }),
+  );
+}
+
+/** What sends this call to `url`. */
+function wordsOf(folder: string, { name, path, message }: Call, url: string): string[] {
+  const data = join(folder, name);
+  writeFileSync(data, framed(message));
+  return ['-d', data, ...headers, `${url}${path}`];
+}
+
+/** Callers on each connection to a member: they come in equal numbers. */
+function streamsOf(member: number, urls: readonly string[], callers: number): number {
+  return Math.floor((callers / connectionsPerMember + member) / urls.length);
 }
 
 /** Reads the summary that h2load prints at its end. */

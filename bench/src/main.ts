@@ -7,6 +7,8 @@ import { errorMessage } from '@corral/kit';
 import { endAll } from './children.js';
 import { measureComponents } from './components.js';
 import { dearer, describeCost } from './gate.js';
+import { listFiles } from './inside/files.js';
+import { explainSlowest } from './inside/slowest.js';
 import { readOptions, usage, usageError } from './options.js';
 import type { BenchOptions } from './options.js';
 import { buildCommit, nameOf } from './other-tree.js';
@@ -14,6 +16,7 @@ import { readResults, renderJson, renderMarkdown, renderPicture, renderTable } f
 import type { About, Result } from './report.js';
 import type { Context, Figure, Pair } from './row.js';
 import { rows } from './rows.js';
+import { put } from './rows/v3.js';
 import { Trio, corralOf, environment, newestEtcdWith } from './trio.js';
 import type { Api, Side } from './trio.js';
 
@@ -120,8 +123,7 @@ async function main(options: BenchOptions): Promise<number> {
     ['h2load', 'nghttp2-client'],
     ['etcd', 'etcd-server'],
   ] as const) {
-    if (program === 'etcd' && (options.against !== undefined || options.kind === 'components'))
-      continue;
+    if (program === 'etcd' && (options.against !== undefined || options.kind !== 'rows')) continue;
     if (isInstalled(program)) continue;
     stderr.write(`${program} is not on this machine: apt-get install ${from}\n`);
     return missingProgram;
@@ -148,6 +150,11 @@ async function main(options: BenchOptions): Promise<number> {
     });
   }
   try {
+    if (options.kind === 'files' || options.kind === 'slowest') {
+      const look = options.kind === 'files' ? listFiles : explainSlowest;
+      stdout.write(await look(put, folder, options.rounds * options.seconds));
+      return 0;
+    }
     const opponent = opponents(options, folder);
     const newest = opponent('v3');
     if (newest === undefined) throw new Error('there is no real etcd on PATH');

@@ -5,7 +5,7 @@ import type { Row } from './row.js';
 import { rows } from './rows.js';
 
 export type BenchOptions = {
-  readonly kind: 'rows' | 'components';
+  readonly kind: 'rows' | 'components' | 'slowest' | 'files';
   readonly rows: readonly Row[];
   readonly rounds: number;
   readonly seconds: number;
@@ -32,6 +32,8 @@ ${rows.map(({ id, what, long }) => `  ${id.padEnd(12)} ${what}${long === true ? 
   --scale S           share of the full size for rows that fill a store or repeat (1)
   --against COMMIT    beside our own store of that commit, instead of etcd
   --tolerance PERCENT fail when a request needs so much more CPU time than theirs, twice measured
+  --slowest           for v3-put alone: where the slowest hundredth waits in Corral's members, and why
+  --files             for v3-put alone: the files and functions that a Put touches
   -o json             one object on stdout instead of a table
   --write FOLDER      writes results.json, results.md and results.svg there; rows that are not
                       played stay as they are
@@ -46,6 +48,8 @@ export function readOptions(words: readonly string[]): BenchOptions | 'help' {
     allowPositionals: true,
     options: {
       all: { type: 'boolean', default: false },
+      slowest: { type: 'boolean', default: false },
+      files: { type: 'boolean', default: false },
       rounds: { type: 'string', default: '7' },
       seconds: { type: 'string', default: '3' },
       scale: { type: 'string', default: '1' },
@@ -61,8 +65,14 @@ export function readOptions(words: readonly string[]): BenchOptions | 'help' {
   if (output !== 'table' && output !== 'json') throw new Error(`-o ${output}: it is table or json`);
   const parts = positionals.includes('components');
   if (parts && positionals.length > 1) throw new Error('components: it is measured alone');
+  const looks = (['slowest', 'files'] as const).filter((name) => values[name]);
+  const [look] = looks;
+  if (looks.length > 1) throw new Error('--slowest and --files: it is one or the other');
+  if (look !== undefined && positionals.join() !== 'v3-put') {
+    throw new Error(`--${look}: it is for the row v3-put alone`);
+  }
   return {
-    kind: parts ? 'components' : 'rows',
+    kind: look ?? (parts ? 'components' : 'rows'),
     rows: parts ? [] : chosen(positionals, values.all),
     rounds: whole('--rounds', values.rounds),
     seconds: whole('--seconds', values.seconds),

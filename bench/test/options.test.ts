@@ -18,6 +18,8 @@ it('plays what is short, or all, or what is named', () => {
 it.each([
   [['put'], 'no such row: put. There are: put-1 '],
   [['components', 'get'], 'components: it is measured alone'],
+  [['get', '--slowest'], '--slowest: it is for the row v3-put alone'],
+  [['v3-put', '--slowest', '--files'], '--slowest and --files: it is one or the other'],
   [['--rounds', '1.5'], '--rounds 1.5: it is a whole number'],
   [['--seconds', '0'], '--seconds 0: it is a number above 0'],
   [['--tolerance', 'ten'], '--tolerance ten: it is a number above 0'],

@@ -11,11 +11,12 @@ type CallRow = {
   readonly what: string;
   readonly call: Omit<Call, 'name'>;
   readonly rate: Goal;
+  readonly p99?: Goal;
   readonly onOneCore?: Goal;
 };
 
-const callers = 64;
-const warmUpSeconds = 10;
+export const callers = 64;
+export const warmUpSeconds = 10;
 const key = 'bench';
 const value = 'v'.repeat(256);
 const kv = '/etcdserverpb.KV';
@@ -27,7 +28,14 @@ export const put: Call = {
 
 export const v3Rows: readonly Row[] = (
   [
-    { id: 'v3-put', what: 'Put', call: put, rate: {}, onOneCore: writesOnOneCore },
+    {
+      id: 'v3-put',
+      what: 'Put',
+      call: put,
+      rate: { ratioLeast: 2 },
+      p99: { ratioMost: 1 },
+      onOneCore: writesOnOneCore,
+    },
     {
       id: 'v3-txn',
       what: 'Txn of a comparison, a Put and a Range',
@@ -39,6 +47,7 @@ export const v3Rows: readonly Row[] = (
         }),
       },
       rate: { ratioLeast: 2 },
+      p99: { ratioMost: 1 },
     },
     {
       id: 'v3-range',
@@ -76,6 +85,7 @@ async function play(row: CallRow, context: Context): Promise<readonly Figure[]> 
   return measureRates(context, trios, {
     ask: (trio, seconds) => ask(trio, call, seconds),
     rate: row.rate,
+    p99: row.p99,
     onOneCore: row.onOneCore,
   });
 }

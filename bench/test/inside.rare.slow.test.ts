@@ -1,0 +1,41 @@
+// Probes know the store by the names of its files and methods: these have to be true.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { beforeAll, expect, it } from 'vitest';
+
+const repository = join(import.meta.dirname, '../..');
+const hasLoad = ['h2load', 'wrk'].every((name) => spawnSync('which', [name]).status === 0);
+
+function bench(...words: string[]): string {
+  const main = join(repository, 'bench/dist/main.js');
+  return execFileSync(process.execPath, [main, 'v3-put', ...words], { encoding: 'utf8' });
+}
+
+beforeAll(() => {
+  const compiler = join(repository, 'node_modules/typescript/bin/tsc');
+  const project = join(repository, 'bench/tsconfig.build.json');
+  execFileSync(process.execPath, [compiler, '-b', project], { stdio: 'inherit' });
+}, 120_000);
+
+it.runIf(hasLoad)(
+  '--files lists what runs for each Put, and not what runs at the start or for a tick',
+  () => {
+    const text = bench('--files');
+
+    expect(text).toMatch(/^kv-raft\/src\/api\/v3\/calls\/kv-calls\.ts: put$/m);
+    expect(text).toMatch(/^mvcc\/src\/mvcc-store\.ts: .*\bput\b/m);
+    expect(text).not.toMatch(/call-table\.ts|onTick/);
+  },
+  120_000,
+);
+
+it.runIf(hasLoad)(
+  '--slowest follows calls through the disk to their answers',
+  () => {
+    const text = bench('--slowest', '--rounds', '1', '--seconds', '2');
+
+    expect(text).toMatch(/^[1-9][\d,.]* calls a second were followed/);
+    expect(text).toMatch(/^disk: its write +(?!0\.00)\d/m);
+  },
+  120_000,
+);

@@ -1,0 +1,74 @@
+// The way of a request, from what probes have noted.
+import { expect, it } from 'vitest';
+import { markKind } from '../src/inside/marks.js';
+import { causes, waysOf } from '../src/inside/ways.js';
+
+type Noted = readonly [kind: keyof typeof markKind, at: number, ...numbers: number[]];
+
+function marksOf(...noted: Noted[]): Float64Array {
+  return Float64Array.from(
+    noted.flatMap(([kind, at, first = 0, second = 0, third = 0]) => {
+      return [markKind[kind], at, first, second, third];
+    }),
+  );
+}
+
+const [session, sequence, index] = [77, 5, 900];
+const asked = marksOf(
+  ['collected', 101, 6],
+  ['read', 110, sequence, 0, 3],
+  ['handed', 111, session, sequence],
+  ['received', 116, index],
+  ['saving', 116, index],
+  ['saved', 118, index],
+  ['committed', 131, index + 1],
+  ['applied', 132, sequence],
+  ['answered', 133],
+);
+const leader = marksOf(
+  ['arrived', 114, session, sequence],
+  ['hadNoCore', 114, 2],
+  ['appended', 115, session, sequence, index],
+  ['received', 115, index],
+  ['saving', 115, index],
+  ['committed', 130, index],
+  ['saved', 150, index],
+);
+const other = marksOf(
+  ['received', 117, index],
+  ['saving', 120, index + 1],
+  ['saved', 129, index + 1],
+);
+const earlier = { sentAt: 1, doneAt: 2 };
+
+it('follows a request over the member whose write made the majority, and blames each moment once', () => {
+  const ways = waysOf([asked, leader, other], [[earlier, { sentAt: 100, doneAt: 135 }]]);
+
+  const told = ways.flatMap(({ steps }) =>
+    steps().map(({ name, ms }) => {
+      const shares = causes
+        .filter((cause) => ms[cause] > 0)
+        .map((cause) => `${ms[cause]} ${cause}`);
+      return `${name}: ${shares.join(', ')}`;
+    }),
+  );
+
+  expect(told).toEqual([
+    'socket: until it is read: 6 garbage collector, 4 event loop',
+    'queue: until it goes to the leader: 1 event loop',
+    'network: to the leader: 2 no core, 1 event loop',
+    'queue: until the leader appends it: 1 disk',
+    'network: to who makes the majority: 2 event loop',
+    'queue: behind its write before: 3 disk',
+    'disk: its write: 9 disk',
+    'network: back to the leader: 1 event loop',
+    'network: the commit to who was asked: 1 event loop',
+    'apply: 1 event loop',
+    'answer: until it is written: 1 event loop',
+    'answer: until the client has it: 2 client',
+  ]);
+});
+
+it('leaves out a request whose times at the client do not fit those of the members', () => {
+  expect(waysOf([asked, leader, other], [[earlier, earlier]])).toEqual([]);
+});
