@@ -21,8 +21,8 @@ func connect(t *testing.T) *clientv3.Client {
 func TestTheWaiterHearsOfTheDish(t *testing.T) {
 	waiter, cook := connect(t), connect(t)
 	go func() {
-		// Soup takes its time.
-		time.Sleep(300 * time.Millisecond)
+		// Soup takes its time: without a failure the waiter watches by then, also on a busy machine.
+		time.Sleep(1500 * time.Millisecond)
 		Serve(cook, "7", "soup")
 	}()
 	heard := make(chan string, 1)
