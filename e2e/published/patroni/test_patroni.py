@@ -29,15 +29,23 @@ class Node:
         self.path = f"{folder}/{self.name}"
         with open(f"{self.path}.json", "w") as file:
             json.dump(self.config(), file)
-        with open(f"{self.path}.log", "w") as log:
+        self.start()
+
+    def start(self):
+        with open(f"{self.path}.log", "a") as log:
             self.patroni = subprocess.Popen(
                 ["patroni", f"{self.path}.json"],
-                cwd=folder,
+                cwd=os.path.dirname(self.path),
                 stdout=log,
                 stderr=log,
                 user=USER.pw_uid,
                 group=USER.pw_gid,
             )
+
+    def revive(self):
+        """Starts a Patroni again that was killed, as by `corral try --kill bin/patroni`."""
+        if self.patroni.poll() == -signal.SIGKILL:
+            self.start()
 
     def config(self):
         api, database = f"{self.address}:8008", f"{self.address}:5432"
@@ -120,6 +128,8 @@ class PatroniTest(unittest.TestCase):
     def until(self, look, what):
         end = time.monotonic() + 60
         while time.monotonic() < end:
+            for node in self.nodes:
+                node.revive()
             found = look()
             if found:
                 return found
