@@ -73,6 +73,7 @@ export {
   unbracketed,
 } from './net/hosts.js';
 export { blockPortsMax, claimPortBlock } from './net/port-block.js';
+export { resetConnection } from './net/reset.js';
 export { refusalOfVisit } from './net/visitors.js';
 export type { Visit } from './net/visitors.js';
 export { Connections, ownDescriptors } from './net/connections.js';

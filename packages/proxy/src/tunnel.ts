@@ -2,6 +2,7 @@
 // client sees as they are; the client's next connection goes to another member.
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { resetConnection } from '@corral/kit';
 import { markFailed } from './forward.js';
 import type { ForwardOptions } from './forward.js';
 import { dial } from './member-connections.js';
@@ -83,7 +84,7 @@ function join(from: Socket, to: Socket): void {
   from.on('error', () => {
     // TLS has no way to say it.
     if ('encrypted' in to) to.destroy();
-    else to.resetAndDestroy();
+    else resetConnection(to);
   });
   from.on('close', () => {
     if (!from.readableEnded) to.destroy();

@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import { listenBacklog, setAwakeTimer, systemErrorCode } from '@corral/kit';
+import { listenBacklog, resetConnection, setAwakeTimer, systemErrorCode } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import { passRule } from '../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
@@ -102,7 +102,7 @@ export class Door {
   #pass(accepted: Socket, to: Target): void {
     const target = connect({ ...to, allowHalfOpen: true, noDelay: true });
     accepted.on('error', () => target.destroy());
-    target.once('error', () => accepted.resetAndDestroy());
+    target.once('error', () => resetConnection(accepted));
     target.once('connect', () => {
       target.removeAllListeners('error');
       accepted.removeAllListeners('error');

@@ -1,4 +1,5 @@
 // One connection through a relay: both directions, and an end at one side that is the same end at the other.
+import { resetConnection } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import type { LinkRule } from '../../model/runtime/runtime.js';
 import { Direction } from './direction.js';
@@ -39,7 +40,7 @@ export class RelayedPair {
   }
 
   reset(): void {
-    for (const socket of this.#sockets) if (!socket.destroyed) socket.resetAndDestroy();
+    for (const socket of this.#sockets) resetConnection(socket);
   }
 
   #onSocketClosed(): void {

@@ -1,5 +1,6 @@
 // Two connections that are one to their ends: what one of them sends, how fast, and how it ends, holds for the other.
 import type { Socket } from 'node:net';
+import { resetConnection } from '@corral/kit';
 import type { Connection } from '../../run/clients.js';
 import type { Ports } from '../../machine/processes.js';
 
@@ -34,10 +35,10 @@ export class Pair implements Connection {
     this.url = url;
     this.ports = { client: wire.remotePort ?? 0, ours: wire.localPort ?? 0 };
     // A connection that fails is reset, one that ends is ended.
-    client.on('error', () => member.resetAndDestroy());
+    client.on('error', () => resetConnection(member));
     client.on('end', () => member.end());
     client.on('close', () => member.destroy());
-    member.on('error', () => void onMemberEnd().then(() => wire.resetAndDestroy()));
+    member.on('error', () => void onMemberEnd().then(() => resetConnection(wire)));
     member.on('end', () => void onMemberEnd().then((isThere) => this.#endClient(isThere)));
     client.on('drain', () => member.resume());
     member.on('drain', () => client.resume());
@@ -54,7 +55,7 @@ export class Pair implements Connection {
     const { client } = this;
     if (client === this.#wire || isMemberThere) client.end();
     else if (!client.writableEnded) {
-      client.write(Buffer.alloc(0), () => this.#wire.resetAndDestroy());
+      client.write(Buffer.alloc(0), () => resetConnection(this.#wire));
     }
   }
 

@@ -4,7 +4,7 @@
 // after healing.
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import { setAwakeTimer, systemErrorCode } from '@corral/kit';
+import { resetConnection, setAwakeTimer, systemErrorCode } from '@corral/kit';
 import type { Clock, Prng, Timer } from '@corral/kit';
 import { passRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
@@ -63,7 +63,7 @@ export class LinkRelay {
     this.#backward = backward;
     for (const pair of this.#pairs) pair.setRules(forward, backward);
     if (!this.#isCut) {
-      for (const socket of this.#silent) socket.resetAndDestroy();
+      for (const socket of this.#silent) resetConnection(socket);
       this.#silent.clear();
     }
     if (this.#isRefused) this.#close();
@@ -73,7 +73,7 @@ export class LinkRelay {
   /** Both ends of every connection see a reset. */
   reset(): void {
     for (const pair of this.#pairs) pair.reset();
-    for (const socket of this.#silent) socket.resetAndDestroy();
+    for (const socket of this.#silent) resetConnection(socket);
     this.#silent.clear();
   }
 
@@ -166,7 +166,7 @@ export class LinkRelay {
         const { targetHost, clock, prng } = this.#options;
         const target = connect({ host: targetHost, port, allowHalfOpen: true, noDelay: true });
         accepted.on('error', () => target.destroy());
-        target.once('error', () => accepted.resetAndDestroy());
+        target.once('error', () => resetConnection(accepted));
         target.once('connect', () => {
           target.removeAllListeners('error');
           accepted.removeAllListeners('error');

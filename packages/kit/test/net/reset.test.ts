@@ -1,0 +1,32 @@
+// Resets of real connections.
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
+import { resetConnection } from '../../src/net/reset.js';
+
+async function connection(): Promise<readonly [Socket, Socket]> {
+  const server = createServer();
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const near = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  const [[far]] = await Promise.all([once(server, 'connection'), once(near, 'connect')]);
+  onTestFinished(() => void server.close());
+  return [near, (far as Socket).resume()];
+}
+
+it('the other side sees a reset', async () => {
+  const [near, far] = await connection();
+
+  resetConnection(near);
+
+  expect(await once(far, 'error')).toMatchObject([{ code: 'ECONNRESET' }]);
+});
+
+it('a connection whose end is under way closes, too', async () => {
+  const [near] = await connection();
+
+  near.end();
+  process.nextTick(() => resetConnection(near));
+
+  expect(await once(near, 'close')).toEqual([false]);
+});
