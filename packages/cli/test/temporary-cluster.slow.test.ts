@@ -109,10 +109,18 @@ describe('corral run', () => {
     expect([ran.code, ran.stdout]).toEqual([code, '']);
   });
 
+  it('counts no fault that the command itself causes', async () => {
+    const script = `${bin} fault pause n1 --for 10ms`;
+
+    expect((await corral(...small, '--fault', 'kill n1 @1h', '--', 'sh', '-c', script)).code).toBe(
+      11,
+    );
+  });
+
   it('counts no run that ended before its fault', async () => {
-    // The first two runs end at once, the third one when the store is gone.
+    // The first two runs end at once, the others when the cluster tells of a fault.
     const script =
-      'echo >>runs; [ "$(wc -l <runs)" -lt 3 ] || while curl -so /dev/null "$CORRAL_URL"; do :; done';
+      'echo >>runs; [ "$(wc -l <runs)" -lt 3 ] || until curl -s "$CORRAL_API_URL/status" | grep -q since; do :; done';
     const options = ['--repeat', '3', '--fault', 'kill n1 @1s'];
     const { code, stderr } = await corral(...small, ...options, '--', 'sh', '-c', script);
 
@@ -123,30 +131,37 @@ describe('corral run', () => {
 
   it('breaks all links of the client at once, and returns from a fault at once where that is asked for', async () => {
     const script = `${bin} fault slow client --delay 1ms; ${bin} fault kill leader --no-wait -o json`;
-    const { code, stdout } = await corral('run', '--', 'sh', '-c', script);
+    const { code, stdout } = await corral(
+      'run',
+      '--set',
+      'election-timeout=4000',
+      '--',
+      'sh',
+      '-c',
+      script,
+    );
 
     expect(stdout).toContain('client -> n1,n2,n3 slowed: 1ms');
-    expect(JSON.parse(stdout.slice(stdout.indexOf('{')))).toMatchObject({
-      state: expect.not.stringMatching('healthy') as string,
-    });
+    expect(JSON.parse(stdout.slice(stdout.indexOf('{')))).toMatchObject({ leader: null });
     expect(code).toBe(0);
   });
 
   it("lets the machine's etcdctl take the addresses by a flag, and without one", async () => {
-    // As etcd's own, it refuses a flag beside its variable.
+    // As that of etcd 3.6, it refuses a flag beside its variable, and warns of ETCDCTL_API.
     const real =
-      '#!/bin/sh\ncase "$1:${ETCDCTL_ENDPOINTS:+set}" in --endpoints*:set | put:) exit 1 ;; esac';
+      '#!/bin/sh\ncase "$1:${ETCDCTL_ENDPOINTS:+set}" in --endpoints*:set | put:) exit 1 ;; esac\n' +
+      '[ -z "$ETCDCTL_API" ] || echo "unrecognized environment variable" >&2';
     mkdirSync(join(home, 'bin'));
     writeFileSync(join(home, 'bin/etcdctl'), real, { mode: 0o755 });
     const script = 'etcdctl --endpoints "$ETCD_ENDPOINTS" put a 1 && etcdctl put a 1';
     const PATH = `${join(home, 'bin')}:${environment.PATH}`;
 
-    const { code } = await inProcess([...small, '--', 'sh', '-c', script], {
+    const { code, stderr } = await inProcess([...small, '--', 'sh', '-c', script], {
       home,
       environment: { PATH },
     });
 
-    expect(code).toBe(0);
+    expect([code, stderr]).toEqual([0, '']);
   });
 
   it.each([

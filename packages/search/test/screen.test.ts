@@ -26,6 +26,7 @@ it.each([
   ['a test of Go that fails with the error', 1, `    pod_test.go:31: ${error}`, '', true],
   ['Gomega', 1, `      ${error}`, '', true],
   ['a clean-up that ignores it', 0, '', '', true],
+  ['an operator that logs it, and does not try again', 0, `E1225 ${error}`, '', false],
   ['an operator that tries again in silence', 0, '', name, false],
   ['an operator that ignores it, so that the test fails', 1, 'timed out', '', false],
   ['zap', 1, `  2026-12-25T18:00:00Z\tERROR\tReconciler error\t{"error": "${error}"}`, '', false],

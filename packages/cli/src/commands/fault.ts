@@ -4,7 +4,14 @@ import type { Cluster, ClusterStatus, FaultOptions } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
 import { readFault } from '@corral/trials';
-import { client, linkFaults, linksBetween, measures, nodeFaults } from '@corral/trials/faults';
+import {
+  client,
+  linkFaults,
+  linksBetween,
+  measures,
+  nodeFaults,
+  whyNot,
+} from '@corral/trials/faults';
 import type { FaultRecord, LinkFaultKind, LinkName, NodeFaultKind } from '@corral/trials/faults';
 import type { Context } from '../context/context.js';
 import { show, tell } from '../context/context.js';
@@ -170,12 +177,9 @@ export async function breakLink(
     tellBypass(cluster, links, context);
     return;
   }
-  const record = await cluster.inject(spec, { forMs: healAfter(flags.for) });
-  if (flags.check === true) {
-    // Only the runtime knows whether it can, so it was asked.
-    if (record !== undefined) await cluster.heal({ id: record.id });
-    return;
-  }
+  // One that the runtime lacks goes on, to be refused with the reason.
+  if (isCheck(flags) && whyNot(spec, cluster.plan.runtime) === undefined) return;
+  await cluster.inject(spec, { forMs: healAfter(flags.for) });
   const what = kind === 'drop' ? `loses ${given} of its packets` : `slowed: ${given}`;
   await report(cluster, await cluster.status(), `${where} ${what}`, flags, context);
   tellBypass(cluster, links, context);

@@ -1,5 +1,6 @@
 // etcd's own etcdctl refuses a flag beside its variable. A script that gives it ETCD_ENDPOINTS by a flag does not know
 // that Corral has set the variable, too. So a script in front of it takes back what Corral has set, where a flag says it.
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { findTool, shellWord } from '@corral/kit';
@@ -14,15 +15,23 @@ export function withEtcdctlInFront(given: Environment, folder: string): { PATH?:
   const script = join(folder, 'etcdctl');
   if (!existsSync(script)) {
     mkdirSync(folder, { recursive: true });
-    writeFileSync(script, scriptFor(resolve(real)), { mode: 0o755 });
+    writeFileSync(script, scriptFor(resolve(real), warnsOfApi(real, given)), { mode: 0o755 });
   }
   return { PATH: `${folder}${delimiter}${given['PATH'] ?? ''}` };
 }
 
-function scriptFor(real: string): string {
+/** From 3.6 on it has one API, and warns at each command of the variable that older ones need. */
+function warnsOfApi(real: string, { PATH }: Environment): boolean {
+  const options = { env: { PATH, ETCDCTL_API: '3' }, encoding: 'utf8', timeout: 5_000 } as const;
+  const { error, stderr } = spawnSync(real, ['version'], options);
+  return error === undefined && stderr.includes('unrecognized environment variable');
+}
+
+function scriptFor(real: string, dropsApi: boolean): string {
+  const api = dropsApi ? 'unset ETCDCTL_API\n' : '';
   const cases = flags.map((flag) => {
     const name = `ETCDCTL_${flag.toUpperCase()}`;
     return `  --${flag} | --${flag}=*) [ "$${name}" != "$CORRAL_${name}" ] || unset ${name} ;;\n`;
   });
-  return `#!/bin/sh\nfor word; do case $word in\n  --) break ;;\n${cases.join('')}esac; done\nexec ${shellWord(real)} "$@"\n`;
+  return `#!/bin/sh\nfor word; do case $word in\n  --) break ;;\n${cases.join('')}esac; done\n${api}exec ${shellWord(real)} "$@"\n`;
 }

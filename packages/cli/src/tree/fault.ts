@@ -23,8 +23,8 @@ export function addFaults(program: Command, context: Context): void {
       'after',
       `
 Targets are node names or roles: leader, follower, worker, any; discovery can be killed and stopped,
-too. Links are FROM:TO and mean what travels from the one to the other; FROM alone means all of its
-links. One end may be client: the programs of this machine that use the addresses of "corral env".
+too. Links are FROM:TO and mean what travels from the one to the other; FROM alone means from it to
+all nodes. One end may be client: the programs of this machine that use the addresses of "corral env".
 With plain processes a cut stalls the bytes of a link, and a connection dialled during a cut is
 silent. Lost packets cannot be imitated: drop says so. Programs of other make dial nodes directly
 and do not notice what is done to links.

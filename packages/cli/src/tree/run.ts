@@ -44,7 +44,8 @@ export function addRun(
       'after',
       `
 The command finds the cluster by ETCD_ENDPOINTS, ETCDCTL_ENDPOINTS, ETCDCTL_API, CORRAL_URL (one member),
-CORRAL_NAME, and CORRAL_API_URL for faults by HTTP. The exit code is the command's.
+CORRAL_NAME, and CORRAL_API_URL for faults by HTTP. The exit code is the command's, or 11 where it ends
+before its faults come.
   corral run -- go test ./...
   corral run --fault 'kill leader @2s' -- pytest
   corral run --fault 'pause leader --for 5s' --repeat 20 -- npm test

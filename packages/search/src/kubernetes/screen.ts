@@ -41,7 +41,7 @@ function showsTest(refused: Attempt): boolean {
   const hit = seen.find(({ failure }) => failure !== undefined);
   if (hit === undefined) return false;
   if (code !== 0) return hasFailedWithIt(refused);
-  return sentAgain(hit, seen) === undefined;
+  return errorsIn(refused).length === 0 && sentAgain(hit, seen) === undefined;
 }
 
 function hasFailedWithIt(attempt: Attempt): boolean {

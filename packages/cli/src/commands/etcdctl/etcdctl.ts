@@ -128,9 +128,9 @@ async function printEnv(
   const nodes = [...(node === undefined ? [] : [node]), ...members];
   const [url] = nodes.flatMap(urlForClients);
   if (url === undefined) throw stopped(cluster.name);
-  const isOurs = cluster.plan.etcd === undefined;
-  // Ours knows by the command which API is meant; without a variable it is asked.
-  const api = asked ?? (isOurs ? undefined : 'v3');
+  // Our etcdctl knows by the command which API is meant, and that of etcd 3.6 has one alone.
+  const hasTwo = /^3\.[0-5]\./.test(cluster.plan.etcd?.version ?? '');
+  const api = asked ?? (hasTwo ? 'v3' : undefined);
   const [direct = url] = nodes.flatMap(({ clientUrls }) => clientUrls);
   if (asked !== undefined) await requireApi(cluster.plan, direct, asked);
   const endpoints = [...new Set(nodes.flatMap(urlForClients))];

@@ -200,7 +200,8 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_CLOUD_CONFIG: {
     exitCode: 8,
-    means: 'A cloud-config cannot be used; nothing was created.',
+    means:
+      'A cloud-config cannot be used, and nothing was created; or, with up --strict, parts of it failed in a cluster that runs.',
     when: 'It cannot be read, is no YAML, or holds a key that coreos-cloudinit does not know. The message gives file, line and column.',
     todo: [
       'correct the line that is shown',
@@ -292,7 +293,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   E_FAULT_LATE: {
     exitCode: 11,
     means:
-      'The command of corral run passed, but had ended before any planned fault came: nothing was tested.',
+      'The command of corral run passed, but had ended before any planned fault came; with --repeat, in as many runs as were asked for.',
     when: "With --fault 'kill leader @2s', and tests that take less than 2 s. Without a time, corral run measures the tests first, and the fault comes while they run. Where only some of several faults came too late, a line says so, and the exit code is 0.",
     todo: [
       "corral run --fault 'kill leader' -- COMMAND  # comes while it runs",

@@ -129,7 +129,7 @@ async function runAll(
       // The first run is the slowest one where it compiles.
       lengthMs = Math.min(lengthMs, run.lengthMs);
       if (unharmed < repeat + (isByChance ? chancesMore : 0)) continue;
-      throw untested(stage, faults, { repeat, lengthMs });
+      throw untested(stage, faults, { repeat, lengthMs, passed, unharmed });
     }
     passed += 1;
     for (const { words } of run.late) {
@@ -144,8 +144,10 @@ async function runAll(
   return 0;
 }
 
-/** A fault was in force before the command ended. */
-function wasMet({ from, lengthMs, events }: Ended): boolean {
+/** A planned fault was in force before the command ended. */
+function wasMet({ from, lengthMs, events, faults, late }: Ended): boolean {
+  // Tests may cause faults of their own.
+  if (late.length === faults.length) return false;
   return events.some(({ kind, at }) => kind === 'fault' && at <= from + lengthMs);
 }
 
@@ -153,8 +155,15 @@ function wasMet({ from, lengthMs, events }: Ended): boolean {
 function untested(
   { command, flags }: Stage,
   faults: readonly PlannedFault[],
-  { repeat, lengthMs }: { readonly repeat: number; readonly lengthMs: number },
+  {
+    repeat,
+    lengthMs,
+    passed,
+    unharmed,
+  }: Readonly<Record<'repeat' | 'lengthMs' | 'passed' | 'unharmed', number>>,
 ): ClusterError {
+  const others =
+    passed === 0 ? '' : `, in ${unharmed} runs; only ${passed} of ${repeat} met one, and passed`;
   const isByChance = faults.every(({ atMs }) => atMs === undefined);
   const options = [
     ...optionsOf(flags),
@@ -166,7 +175,7 @@ function untested(
     : 'without a time, it comes while the command runs';
   return new ClusterError(
     'E_FAULT_LATE',
-    `the command passed, but ended after ${seconds(lengthMs)}, before any fault came`,
+    `the command passed, but ended after ${seconds(lengthMs)}, before any fault came${others}`,
     { remedies: [`${againWith(options, command)}  # ${why}`] },
   );
 }
