@@ -2,7 +2,6 @@
 // end.
 import { openSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { setFlagsFromString } from 'node:v8';
 import {
   dialMapFrom,
   dialVariable,
@@ -20,6 +19,7 @@ import { LogLevels, consoleLine } from './config/log-levels.js';
 import type { LogPackage } from './config/log-levels.js';
 import type { Program } from './config/program.js';
 import { isEtcdData } from './etcd-data/recognise.js';
+import { keepHeapRoom } from './heap-room.js';
 import { stopGraceMs } from './member-life.js';
 import { startMember } from './server.js';
 import type { StartOptions } from './bootstrap/start-options.js';
@@ -28,12 +28,6 @@ import type { MemberFolders } from './disk/data-dir.js';
 
 /** A removed member goes on for a moment, so that the answer to the removal can leave. */
 const removedGraceMs = 1_000;
-
-/**
- * Garbage is collected when the heap has grown by so much since the last time. By itself V8 lets a store of some
- * hundred MiB double first, and never gives that back.
- */
-const heapGrowthPercent = 30;
 
 /** With a file the settings are its. */
 export async function runServer(program: Program, file?: ConfigFile): Promise<void> {
@@ -59,7 +53,7 @@ export async function runServer(program: Program, file?: ConfigFile): Promise<vo
     signal: server.signal,
     // Not before: V8 compiles anew what is loaded with other flags than it was compiled with.
     onRunning: (stop) => server.runs(() => stop({ graceMs })),
-    onLoaded: () => setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`),
+    onLoaded: () => keepHeapRoom(systemClock),
     onFatal: (error) => server.fail(error),
     onRemoved: (folders) => server.removed(config, folders),
   };

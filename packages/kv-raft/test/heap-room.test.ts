@@ -1,0 +1,12 @@
+// How far a heap may grow between two full collections.
+import { expect, it } from 'vitest';
+import { growthPercent } from '../src/heap-room.js';
+
+it.each([
+  [10, 300],
+  [48, 200],
+  [192, 50],
+  [2_000, 30],
+])('a heap of %i MiB may grow by %i percent', (mib, percent) => {
+  expect(growthPercent(mib * 1024 * 1024)).toBe(percent);
+});
