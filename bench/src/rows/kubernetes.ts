@@ -1,11 +1,24 @@
 // Objects through the API server of Kubernetes: on a cluster as `corral up` boots it, by the nodes' own addresses and
 // through their doors, and on three members of etcd. Each has a store and an API server of its own.
+import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { ControlPlane, findPrograms } from '@corral/kubernetes';
 import type { KubernetesApi } from '@corral/kubernetes';
+import { sum } from '../numbers.js';
+import { figure } from '../row.js';
 import type { Context, Figure, Row } from '../row.js';
-import { Trio, environment } from '../trio.js';
+import { Trio, cpuMsOf, environment } from '../trio.js';
+
+/** CPU times are in µs an object. */
+type Turn = { readonly rate: number; readonly cpu: Readonly<Record<Program, number>> };
+type Pids = readonly (number | undefined)[];
+type Target = {
+  readonly api: KubernetesApi;
+  readonly pids: Readonly<Record<Program, Pids>>;
+  readonly turns: Turn[];
+};
+type Program = 'apiServer' | 'members' | 'keeper';
 
 const objects = 2_000;
 const writers = 16;
@@ -30,40 +43,68 @@ async function play({ sides, folder, rounds, scale, say }: Context): Promise<rea
   }
   const planeOn = (name: string, etcdServers: readonly string[]): Promise<ControlPlane> =>
     ControlPlane.start({ programs, etcdServers, folder: join(folder, `api-${name}`) });
+  const targetOf = (
+    name: string,
+    { api }: ControlPlane,
+    members: Pids,
+    cluster?: Cluster,
+  ): Target => {
+    const apiServer = pidsWith(join(folder, `api-${name}`));
+    const keeper = cluster === undefined ? [] : pidsWith(`${cluster.folder}\0`);
+    return { api, pids: { apiServer, members, keeper }, turns: [] };
+  };
   await using first = await boot(folder, 'own');
-  const { nodes } = await first.status();
+  await using second = await boot(folder, 'doors');
+  await using trio = await Trio.start({ side: sides[1], folder, api: 'v3' });
+  const [{ nodes }, { nodes: behindDoors }] = [await first.status(), await second.status()];
   await using own = await planeOn(
     'own',
     nodes.flatMap(({ clientUrls }) => clientUrls.slice(0, 1)),
   );
-  await using second = await boot(folder, 'doors');
   await using doors = await planeOn('doors', await second.endpoints());
-  await using trio = await Trio.start({ side: sides[1], folder, api: 'v3' });
   await using theirs = await planeOn(
     'theirs',
     trio.members.map(({ client }) => client),
   );
+  const targets = [
+    targetOf(
+      'own',
+      own,
+      nodes.map(({ pid }) => pid ?? undefined),
+      first,
+    ),
+    targetOf(
+      'doors',
+      doors,
+      behindDoors.map(({ pid }) => pid ?? undefined),
+      second,
+    ),
+    targetOf(
+      'theirs',
+      theirs,
+      trio.members.map(({ child }) => child?.pid),
+    ),
+  ];
 
-  const rates = new Map([own, doors, theirs].map((plane) => [plane, [] as number[]]));
   for (let round = -warmUpRounds; round < rounds; round += 1) {
-    const turns = round % 2 === 0 ? [...rates] : [...rates].reverse();
-    for (const [{ api }, measured] of turns) {
-      const rate = await createAll(api, Math.ceil(objects * scale));
-      if (round >= 0) measured.push(rate);
+    for (const target of round % 2 === 0 ? targets : targets.toReversed()) {
+      const turn = await createAll(target, Math.ceil(objects * scale));
+      if (round >= 0) target.turns.push(turn);
     }
     if (round >= 0) say(`round ${round + 1} of ${rounds}`);
   }
-  const [ofOwn = [], ofDoors = [], ofTheirs = []] = rates.values();
-  const costs = ofDoors.map((rate, i) => 100 * (1 - rate / (ofOwn[i] ?? Number.NaN)));
+  const [ofOwn = [], ofDoors = [], ofTheirs = []] = targets.map(({ turns }) => turns);
+  const costs = ofDoors.map(({ rate }, i) => 100 * (1 - rate / (ofOwn[i]?.rate ?? Number.NaN)));
+  const rateOf = ({ rate }: Turn): number => rate;
+  const unit = 'µs an object';
   return [
-    {
-      what: "by the nodes' own addresses",
-      unit: '/s',
-      values: [ofOwn, ofTheirs],
-      goal: { ratioLeast: 1.3 },
-    },
-    { what: 'through the doors', unit: '/s', values: [ofDoors, ofTheirs] },
+    figure([ofOwn, ofTheirs], "by the nodes' own addresses", '/s', rateOf, { ratioLeast: 1.3 }),
+    figure([ofDoors, ofTheirs], 'through the doors', '/s', rateOf),
     { what: 'doors cost', unit: '%', values: [costs, []], goal: { most: 5 } },
+    figure([ofOwn, ofTheirs], 'CPU of the API server', unit, ({ cpu }) => cpu.apiServer),
+    figure([ofOwn, ofTheirs], 'CPU of the members', unit, ({ cpu }) => cpu.members),
+    figure([ofOwn, []], 'CPU of the keeper', unit, ({ cpu }) => cpu.keeper),
+    figure([ofDoors, []], 'CPU of the keeper, with doors', unit, ({ cpu }) => cpu.keeper),
   ];
 }
 
@@ -80,8 +121,7 @@ function boot(home: string, name: string): Promise<Cluster> {
   return Cluster.up({ home, spec: { name, runtime: 'process', ...nodes }, environment });
 }
 
-/** Objects a second. */
-async function createAll(api: KubernetesApi, count: number): Promise<number> {
+async function createAll({ api, pids }: Target, count: number): Promise<Turn> {
   const data = { value: 'v'.repeat(1_024) };
   let left = count;
   const write = async (): Promise<void> => {
@@ -91,7 +131,31 @@ async function createAll(api: KubernetesApi, count: number): Promise<number> {
       await api.askForText('POST', '/api/v1/namespaces/default/configmaps', { metadata, data });
     }
   };
+  const cpuMs = (): Turn['cpu'] => ({
+    apiServer: sum(pids.apiServer, cpuMsOf),
+    members: sum(pids.members, cpuMsOf),
+    keeper: sum(pids.keeper, cpuMsOf),
+  });
+  const before = cpuMs();
   const begun = performance.now();
   await Promise.all(Array.from({ length: writers }, write));
-  return (1000 * count) / (performance.now() - begun);
+  const rate = (1000 * count) / (performance.now() - begun);
+  const after = cpuMs();
+  const of = (program: Program): number => (1000 * (after[program] - before[program])) / count;
+  return {
+    rate,
+    cpu: { apiServer: of('apiServer'), members: of('members'), keeper: of('keeper') },
+  };
+}
+
+/** The processes whose words have this text. */
+function pidsWith(text: string): number[] {
+  return readdirSync('/proc').flatMap((pid) => {
+    try {
+      return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(text) ? [Number(pid)] : [];
+    } catch {
+      // It is no process, or has ended.
+      return [];
+    }
+  });
 }
