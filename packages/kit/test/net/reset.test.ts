@@ -9,9 +9,9 @@ async function connection(): Promise<readonly [Socket, Socket]> {
   const server = createServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const near = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  const [[far]] = await Promise.all([once(server, 'connection'), once(near, 'connect')]);
+  const [taken] = await Promise.all([once(server, 'connection'), once(near, 'connect')]);
   onTestFinished(() => void server.close());
-  return [near, (far as Socket).resume()];
+  return [near, (taken[0] as Socket).resume()];
 }
 
 it('the other side sees a reset', async () => {
