@@ -25,8 +25,12 @@ const [labels, deployments] = [{ app: 'web' }, '/apis/apps/v1/namespaces/default
 const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'none' }] } };
 const { items } = await api.ask('GET', '/api/v1/pods');
 await api.ask('POST', deployments, { metadata: { name: 'web' }, spec: { replicas: 2, selector: { matchLabels: labels }, template } });
-await api.follow(deployments, ({ object }) => {
-  if (object.status.availableReplicas !== 2) return;
+await new Promise((resolve) => api.follow(deployments, ({ object }) => object.status.availableReplicas === 2 && resolve(), new AbortController()));
+const pod = '/api/v1/namespaces/default/pods/' + (await api.ask('GET', '/api/v1/pods')).items[0].metadata.name;
+await api.follow('/api/v1/pods', ({ type, object }) => {
+  // Its node has the last word on a pod that is deleted.
+  if (type === 'ADDED' && pod.endsWith(object.metadata.name)) void api.ask('DELETE', pod);
+  if (type !== 'DELETED') return;
   console.log(items.length, 'pods before, 2 now');
   process.exit();
 }, new AbortController());

@@ -116,13 +116,20 @@ export class KubernetesApi {
     { body, signal }: { readonly body?: unknown; readonly signal?: AbortSignal },
   ): Promise<IncomingMessage> {
     const type = method === 'PATCH' ? 'application/strategic-merge-patch+json' : 'application/json';
+    const text = body === undefined ? '' : JSON.stringify(body);
+    // Node tells no length for a DELETE by itself, and the server would read its body as the next request.
+    const length = Buffer.byteLength(text);
     const sent = request(`${this.url}${path}`, {
       method,
       agent: this.#agent,
-      headers: { authorization: `Bearer ${this.#token}`, 'content-type': type },
+      headers: {
+        authorization: `Bearer ${this.#token}`,
+        'content-type': type,
+        'content-length': length,
+      },
       ...(signal === undefined ? {} : { signal }),
     });
-    sent.end(body === undefined ? undefined : JSON.stringify(body));
+    sent.end(text);
     const [answer] = (await once(sent, 'response')) as [IncomingMessage];
     return answer;
   }
