@@ -29,6 +29,7 @@ const deployments = '/apis/apps/v1/namespaces/default/deployments';
 const replicasEach = 10;
 /** Each namespace has it. */
 const rootCertificate = 'kube-root-ca.crt';
+const ofCertificates = [rootCertificate, 'extension-apiserver-authentication'];
 /** Controllers have time-outs of their own. */
 const patienceMs = 90_000;
 
@@ -168,7 +169,7 @@ async function everything(api: KubernetesApi): Promise<readonly string[]> {
   const lists = await Promise.all(paths.map((path) => api.ask<List>('GET', path)));
   return lists.flatMap(({ items }, i) =>
     items
-      .filter(({ metadata }) => metadata.name !== rootCertificate)
+      .filter(({ metadata }) => !ofCertificates.includes(metadata.name))
       .map(({ metadata: { namespace = '', name, resourceVersion = '' } }) =>
         [paths[i], namespace, name, resourceVersion].join(' '),
       ),

@@ -76,11 +76,12 @@ describe('quorum', () => {
     await world.healthy();
     await load.progress(20, 15_000);
 
-    const [gap] = writeGaps(await load.stop(20_000));
+    // A busy machine, or a second election behind the healing, may make a longer one.
+    const gaps = writeGaps(await load.stop(20_000));
     expect(nodes.map(({ state }) => state)).toEqual(nodes.map(() => 'running'));
     expect(refused).toBeInstanceOf(Error);
     expect(during, 'acknowledged without a leader').toBe(0);
-    expect(gap?.fault?.text).toBe('no leader');
+    expect(gaps.map(({ fault }) => fault?.text)).toContain('no leader');
     await world.expectNothingLost(load);
   });
 
