@@ -1,10 +1,16 @@
-// The page that follows a write names functions, each as a link to its file.
+// The page that follows a write names functions, each with its file. Links would lead nowhere in the package,
+// which has no sources.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 const folder = join(import.meta.dirname, '../src');
 const [page = ''] = readFileSync(join(folder, 'README.md'), 'utf8').split('\n## ');
+
+/** Those of other packages begin with the name of theirs. */
+function sourceOf(file: string): string {
+  return readFileSync(join(folder, file.includes('/src/') ? '../..' : '.', file), 'utf8');
+}
 
 /** `name` is a function or a class of the file, or a method of one of them behind a dot. */
 function declares(source: string, name: string): boolean {
@@ -15,17 +21,17 @@ function declares(source: string, name: string): boolean {
   return new RegExp(`^ {2,4}(async |readonly )?${inner}([(<]|: .* =>)`, 'm').test(body);
 }
 
-it('each function on the page is in the file that its link leads to', () => {
-  const links = [...page.matchAll(/\[`([^`]+)`\]\(([^)]+)\)/g)];
+it('each function on the page is in the file that stands behind it', () => {
+  const links = [...page.matchAll(/`([^`]+)`\s+\(`([^`]+)`\)/g)];
 
   const untrue = links
-    .filter(([, name = '', file = '']) => !declares(readFileSync(join(folder, file), 'utf8'), name))
+    .filter(([, name = '', file = '']) => !declares(sourceOf(file), name))
     .map(([link]) => link);
 
   expect(links.length).toBeGreaterThan(0);
   expect(untrue).toEqual([]);
 });
 
-it('the page names no method without such a link', () => {
-  expect(page.match(/(?<!\[)`\w+\.#?\w+`/g)).toBeNull();
+it('the page names no method without its file', () => {
+  expect(page.match(/`\w+\.#?\w+`(?!\s+\(`|\))/g)).toBeNull();
 });
