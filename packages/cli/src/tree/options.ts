@@ -55,3 +55,13 @@ export function addStore(command: Command): Command {
       [],
     );
 }
+
+/** `run` and `try` have these two alike. */
+export const kubernetesOption = [
+  '--kubernetes',
+  'an API server of Kubernetes on the cluster, in KUBECONFIG and for envtest',
+] as const;
+export const controllersOption = [
+  '--controllers',
+  'with --kubernetes: its controllers and scheduler, and nodes that accept every pod',
+] as const;

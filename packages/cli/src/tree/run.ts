@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { RunFlags, Corral } from '../commands/run/run.js';
 import type { Context } from '../context/context.js';
-import { addStore, addTalk, collect } from './options.js';
+import { addStore, addTalk, collect, controllersOption, kubernetesOption } from './options.js';
 
 export function addRun(
   program: Command,
@@ -24,14 +24,8 @@ export function addRun(
         )
         .option('--repeat <number>', 'run it so often, until it fails', '1')
         .option('--seed <number>', 'the same times by chance again')
-        .option(
-          '--kubernetes',
-          'an API server of Kubernetes on the cluster, in KUBECONFIG and for envtest',
-        )
-        .option(
-          '--controllers',
-          'with --kubernetes: its controllers and scheduler, and nodes that accept every pod',
-        )
+        .option(...kubernetesOption)
+        .option(...controllersOption)
         .option('--tls', 'https addresses, with their CA in ETCDCTL_CACERT')
         .option('--central <number>', 'central nodes (default: 3)')
         .option('--workers <number>', 'workers (default: 0)')

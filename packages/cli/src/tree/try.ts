@@ -2,7 +2,14 @@
 import type { Command } from 'commander';
 import type { TryFlags } from '../commands/try/try.js';
 import type { Context } from '../context/context.js';
-import { addStore, addOutput, addTalk, collect } from './options.js';
+import {
+  addStore,
+  addOutput,
+  addTalk,
+  collect,
+  controllersOption,
+  kubernetesOption,
+} from './options.js';
 
 export function addTry(program: Command, context: Context, exit: (code: number) => void): void {
   addOutput(
@@ -31,14 +38,8 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
           .option('--accept', 'write the findings to corral-try.json: later runs pass with them')
           .option('--junit <file>', "the result as JUnit's XML, too")
           .option('--page <file>', 'findings with requests and output side by side, as HTML')
-          .option(
-            '--kubernetes',
-            'an API server of Kubernetes on the cluster, in KUBECONFIG and for envtest',
-          )
-          .option(
-            '--controllers',
-            'with --kubernetes: its controllers and scheduler, and nodes that accept every pod',
-          )
+          .option(...kubernetesOption)
+          .option(...controllersOption)
           .option(
             '--operator <word>',
             "with --kubernetes: a part of the operator's program, user or user agent (default: who watches)",
