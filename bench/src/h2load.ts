@@ -100,7 +100,7 @@ export function timeCalls(
   );
 }
 
-/** What sends this call to `url`. */
+/** Gives the sender of this call to `url`. */
 function wordsOf(folder: string, { name, path, message }: Call, url: string): string[] {
   const data = join(folder, name);
   writeFileSync(data, framed(message));

@@ -1,4 +1,4 @@
-// What the probe of a member notes while requests pass: rows of numbers, which cost the garbage collector nothing.
+// The probe of a member takes notes while requests pass: rows of numbers, which cost the garbage collector nothing.
 
 /** Each row is its kind, the time in ms since 1970, and three numbers, which are named here. */
 export const markKind = {

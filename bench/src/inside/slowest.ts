@@ -8,7 +8,7 @@ import { askProbes, startProbed } from './probed-trio.js';
 import { causes, waysOf } from './ways.js';
 import type { Step, Way } from './ways.js';
 
-/** Of all calls, so many are looked at, in even steps. */
+/** So many of all calls are looked at, in even steps. */
 const sampleMax = 5_000;
 
 /** A page of text. */

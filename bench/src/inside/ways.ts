@@ -16,7 +16,7 @@ type Mark = {
   readonly third: number;
 };
 type Member = Readonly<Record<keyof typeof markKind, readonly Mark[]>>;
-/** It ends at a time. Who was to do it is a member's thread, if any; else, and for the rest, `cause` is to blame. */
+/** It ends at a time. A member's thread was to do it, if any; else, and for the rest, `cause` is to blame. */
 type Stage = readonly [name: string, endsAt: number | undefined, by: Member | undefined, Cause];
 
 /** Calls of which a part was not seen, at both ends of the load, are left out. */

@@ -1,4 +1,4 @@
-// What `corral run --kubernetes` puts around its command.
+// `corral run --kubernetes` puts a testbed and `fail-next` around its command.
 import { nextRequestsAt } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { startFailNextFront } from '@corral/dashboard/fail-next';

@@ -1,4 +1,4 @@
-// What all stages of `corral try` have in common: a cluster of their own, and the command that runs there.
+// Each stage of `corral try` has a cluster of its own, and runs the command there.
 import type { Cluster } from '@corral/cluster';
 import type { RunOptions, Stage } from '@corral/search';
 import type { Context } from '../context/context.js';

@@ -1,4 +1,4 @@
-// What stands between the command of `corral run` and its cluster.
+// Surroundings stand between the command of `corral run` and its cluster.
 
 export interface Surroundings {
   /** For the command, beside those of every cluster. */

@@ -1,4 +1,4 @@
-// What a search and its reports have to know of the protocol that a program speaks.
+// A search and its reports know the protocol of a program by these interfaces.
 import type { Failure, FailureKind, Seen, Vocabulary } from '@corral/witness';
 import type { Attempt } from './attempt.js';
 

@@ -1,4 +1,4 @@
-// Who is the operator of a run, and which of its requests are worth a failure.
+// Tests how the operator of a run is found, and which of its requests are worth a failure.
 import { describe, expect, it } from 'vitest';
 import { learn } from '../../src/index.js';
 import { casesOf, isOfTest, rolesOf } from '../../src/kubernetes/index.js';

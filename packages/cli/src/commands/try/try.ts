@@ -100,7 +100,7 @@ export async function runTry(
   }
 }
 
-/** What the command speaks with. Throws ClusterError E_PROGRAM_MISSING. */
+/** Gives the protocol and the stages for the command. Throws ClusterError E_PROGRAM_MISSING. */
 async function settingOf(
   command: readonly string[],
   wishes: Wishes,

@@ -247,7 +247,7 @@ function verdict(status: ClusterStatus): string {
     : `State: ${status.state}${but}.`;
 }
 
-/** What was asked for and is not there, each with its node and the reason. */
+/** Lists the parts that were asked for and are not there, each with its node and the reason. */
 function failedParts({ nodes }: ClusterStatus): readonly string[] {
   return nodes
     .filter(({ state }) => state === 'running')

@@ -1,4 +1,4 @@
-// What the witness notes of a request to etcd alone.
+// The witness notes these facts of requests to etcd alone.
 import type { Seen } from '../../names/seen.js';
 
 /** The answer to a request whose condition was not met. */

@@ -61,7 +61,7 @@ export class ApiServer {
   async send(sent: Sent, body: Buffer, signal?: AbortSignal): Promise<IncomingMessage> {
     const options = this.optionsOf(sent, { 'content-length': body.length });
     const asked = request({ ...options, ...(signal && { signal }) }).end(body);
-    // What breaks later, the reader of the answer hears.
+    // The reader of the answer hears of later errors.
     asked.on('error', () => undefined);
     const [answer] = (await once(asked, 'response')) as [IncomingMessage];
     return answer;

@@ -107,7 +107,7 @@ export class Exchange {
 
   async #ask({ asked }: Question, entry: Entry, body: Buffer): Promise<void> {
     const { run, server } = this.#way;
-    // What the server has begun to write, it writes, whether or not the client waits.
+    // The server finishes a write that it has begun, whether or not the client waits.
     const answered = server.send(this.#sent, body);
     if (entry.failure === 'stale-cache') run.makeStale(asked.resource, answered);
     const answer = await answered;

@@ -1,4 +1,4 @@
-// What the witness answers in place of an API server, in the server's own words.
+// The witness gives these answers in place of an API server, in the server's own words.
 import { STATUS_CODES } from 'node:http';
 import type { ServerResponse } from 'node:http';
 import type { Asked } from '../names/requests.js';

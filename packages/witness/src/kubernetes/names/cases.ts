@@ -108,7 +108,7 @@ function kindsFor(requests: readonly Request[], { shared }: Roles): readonly Kin
   ];
 }
 
-/** Of each class the first request, and the last one: after that, no other reconciliation repairs what went wrong. */
+/** Takes the first request of each class, and the last one: after that, no other reconciliation repairs what went wrong. */
 function classesOf(
   { kind, suits, ofSorts = false }: Kind,
   requests: readonly Request[],

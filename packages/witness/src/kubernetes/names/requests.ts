@@ -1,4 +1,4 @@
-// What a request to an API server asks for, and its name. Method and path tell it all, so no body is decoded.
+// Reads and names a request to an API server. Method and path tell it all, so no body is decoded.
 import { oneKey } from '../../names/key-ranges.js';
 import type { KeyRange } from '../../names/key-ranges.js';
 import { Phrase } from '../../names/phrase.js';

@@ -1,4 +1,4 @@
-// What the witness notes of a request to an API server alone.
+// The witness notes these facts of requests to an API server alone.
 import type { Seen } from '../../names/seen.js';
 import type { Verb } from './requests.js';
 
