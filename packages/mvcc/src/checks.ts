@@ -51,9 +51,18 @@ export function checkWatch(request: WatchCreateRequest): MvccError | undefined {
 export function checkTxn(request: TxnRequest, maxOps: number): MvccError | undefined {
   return (
     checkOperations(request, maxOps) ??
-    changesOf(request.success).error ??
-    changesOf(request.failure).error
+    checkChanges(request.success) ??
+    checkChanges(request.failure)
   );
+}
+
+/** It takes two changes to meet, and most branches have one. */
+function checkChanges(branch: readonly RequestOp[]): MvccError | undefined {
+  let changes = 0;
+  for (const { requestRange, requestTxn } of branch) {
+    if (requestRange === undefined) changes += requestTxn === undefined ? 1 : 2;
+  }
+  return changes < 2 ? undefined : changesOf(branch).error;
 }
 
 function checkOperations(request: TxnRequest, maxOps: number): MvccError | undefined {

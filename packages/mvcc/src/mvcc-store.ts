@@ -32,10 +32,12 @@ import { SnapshotWriter } from './snapshot/snapshot-writer.js';
 import { versionsInOrder } from './snapshot/versions.js';
 import {
   isReadOnly,
+  isShort,
   planInParts,
   refusalOfPlan,
   refusalOfRevision,
   runPlanInParts,
+  runShort,
   workOf,
 } from './keyspace/transaction.js';
 import type { WatchOptions } from './watch/watch-filter.js';
@@ -107,10 +109,17 @@ export class MvccStore {
   }
 
   txn(request: TxnRequest): Result<TxnResponse> {
-    return finished(this.txnInParts(request, Infinity));
+    return this.shortTxn(request) ?? finished(this.txnInParts(request, Infinity));
   }
 
-  /** The same in parts, see `deleteRangeInParts`. */
+  /** The same for one of a few single keys, which needs no parts. Undefined: it is another one, and nothing was done. */
+  shortTxn(request: TxnRequest): Result<TxnResponse> | undefined {
+    if (!isShort(request)) return undefined;
+    const response = runShort(this.#keyspace, request);
+    return typeof response === 'string' ? refused(response) : this.#done(response);
+  }
+
+  /** Any transaction in parts, see `deleteRangeInParts`. */
   *txnInParts(request: TxnRequest, partMax?: number): Parts<Result<TxnResponse>> {
     const keyspace = this.#keyspace;
     const stepsMax = partMax ?? stepsMaxByDefault;

@@ -19,6 +19,7 @@ const kinds = {
   deleteRange: arbitrary.deleteRange,
   txn: fc.oneof(
     { weight: 7, arbitrary: arbitrary.txn.filter((one) => checkTxn(one, 128) === undefined) },
+    { weight: 4, arbitrary: arbitrary.shortTxn.filter((one) => checkTxn(one, 128) === undefined) },
     { weight: 1, arbitrary: arbitrary.neighbours },
   ),
   range: arbitrary.range,

@@ -7,7 +7,7 @@ import { keyRange } from '../requests/key-range.js';
 import type { Keyspace } from './keyspace.js';
 import { Pace } from './pace.js';
 import type { Parts } from './pace.js';
-import { rangeInParts } from './range.js';
+import { rangeInParts, readRange } from './range.js';
 import { walkInParts } from './walk.js';
 import type {
   Compare,
@@ -24,6 +24,9 @@ export type Plan = {
 };
 /** A nested transaction has its plan. */
 type Step = { readonly operation: RequestOp; readonly nested: Plan | undefined };
+
+/** Comparisons and operations of a transaction that is done at once. */
+const shortMax = 16;
 
 /** At a revision that stays, whatever is written between the parts. */
 export function* planInParts(
@@ -45,6 +48,41 @@ export function* planInParts(
     if (pace.step()) yield;
   }
   return { succeeded, steps };
+}
+
+/** Clients and Kubernetes mostly send such a one: it compares, puts and reads a few single keys. */
+export function isShort({ compare, success, failure }: TxnRequest): boolean {
+  return (
+    compare.length + success.length + failure.length <= shortMax &&
+    compare.every(isOfOneKey) &&
+    success.every(isShortOperation) &&
+    failure.every(isShortOperation)
+  );
+}
+
+/** The three steps for a short one, without parts: their generators would cost more than its work. */
+export function runShort(keyspace: Keyspace, request: TxnRequest): TxnResponse | MvccError {
+  const { revision } = keyspace;
+  const succeeded = request.compare.every((compare) => holdsForKey(keyspace, compare, revision));
+  const operations = succeeded ? request.success : request.failure;
+  const steps = operations.map((operation) => ({ operation, nested: undefined }));
+  const error = refusalOfPlan(keyspace, { succeeded, steps });
+  if (error !== undefined) return error;
+  const responses = operations.map(({ requestPut, requestRange }): ResponseOp => {
+    if (requestRange !== undefined) return { responseRange: readRange(keyspace, requestRange) };
+    return requestPut === undefined
+      ? {}
+      : { responsePut: putKey(keyspace, requestPut, revision + 1) };
+  });
+  return { header: { revision: keyspace.revision }, succeeded, responses };
+}
+
+function isShortOperation({ requestPut, requestRange }: RequestOp): boolean {
+  return requestRange === undefined ? requestPut !== undefined : isOfOneKey(requestRange);
+}
+
+function isOfOneKey({ rangeEnd }: Pick<Compare, 'rangeEnd'>): boolean {
+  return rangeEnd === '';
 }
 
 /** The revisions of a store when a request came. */
@@ -157,12 +195,11 @@ function* holds(
   revision: number,
   pace: Pace,
 ): Parts<boolean> {
-  const { index } = keyspace;
-  if (compare.rangeEnd === '') return matches(compare, index.get(compare.key)?.at(revision));
+  if (isOfOneKey(compare)) return holdsForKey(keyspace, compare, revision);
   const range = keyRange(compare.key, compare.rangeEnd);
   let keys = 0;
   let result = true;
-  yield* walkInParts(index, range, revision, pace, (version) => {
+  yield* walkInParts(keyspace.index, range, revision, pace, (version) => {
     const kv = version.at(revision);
     if (kv === undefined) return true;
     keys += 1;
@@ -170,6 +207,10 @@ function* holds(
     return result;
   });
   return keys === 0 ? matches(compare, undefined) : result;
+}
+
+function holdsForKey({ index }: Keyspace, compare: Compare, revision: number): boolean {
+  return matches(compare, index.get(compare.key)?.at(revision));
 }
 
 function matches(compare: Compare, kv: KeyValue | undefined): boolean {

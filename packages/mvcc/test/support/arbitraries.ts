@@ -94,6 +94,22 @@ const txnOf = (depth: number): fc.Arbitrary<TxnRequest> =>
 
 export const txn = txnOf(2);
 
+const ofOneKey = <Request>(request: Request): Request => ({ ...request, rangeEnd: '' });
+const shortBranch: fc.Arbitrary<RequestOp[]> = fc.array(
+  fc.oneof(
+    put.map((requestPut) => ({ requestPut })),
+    range.map((request) => ({ requestRange: ofOneKey(request) })),
+  ),
+  { maxLength: 3 },
+);
+
+/** The store has a way of its own for these. */
+export const shortTxn: fc.Arbitrary<TxnRequest> = fc.record({
+  compare: fc.array(compare.map(ofOneKey), { maxLength: 2 }),
+  success: shortBranch,
+  failure: shortBranch,
+});
+
 export const watch = fc.record({
   key: fc.oneof(key, fc.constant('')),
   rangeEnd: fc.constantFrom('', '\0', 'c', 'd'),

@@ -165,7 +165,10 @@ export class V3Machine implements Machine {
       }
       case commandType.txn: {
         const txn = txnRequest.decode(bytes);
-        return unless(access.refusalOfTxn(asker, txn), () => store.txnInParts(txn));
+        return unless(
+          access.refusalOfTxn(asker, txn),
+          () => store.shortTxn(txn) ?? store.txnInParts(txn),
+        );
       }
       case commandType.compact: {
         const { revision } = compactionRequest.decode(bytes);
