@@ -9,8 +9,19 @@ const firstBytes = 4096;
 /** A buffer that grew beyond this for one huge value is not kept. */
 const keptMax = 4 * 1024 * 1024;
 
+/** Buffers of Node take a text by themselves, ten times as fast as a loop. This package runs without Node, too. */
+type TextTaker = Uint8Array & { latin1Write(text: string, start: number, length: number): number };
+const { Buffer: nodeBuffer } = globalThis as {
+  Buffer?: { allocUnsafeSlow(length: number): Uint8Array };
+};
+
+/** With memory of its own, from its beginning. */
+function newBytes(length: number): Uint8Array {
+  return nodeBuffer?.allocUnsafeSlow(length) ?? new Uint8Array(length);
+}
+
 export class ByteWriter {
-  #bytes = new Uint8Array(firstBytes);
+  #bytes = newBytes(firstBytes);
   #length = 0;
 
   get length(): number {
@@ -62,7 +73,10 @@ export class ByteWriter {
     this.integer(text.length);
     this.#makeRoom(text.length);
     const start = this.#length;
-    for (let at = 0; at < text.length; at += 1) this.#bytes[start + at] = text.charCodeAt(at);
+    const bytes = this.#bytes;
+    if (text.length > shortMax && 'latin1Write' in bytes) {
+      (bytes as TextTaker).latin1Write(text, start, text.length);
+    } else for (let at = 0; at < text.length; at += 1) bytes[start + at] = text.charCodeAt(at);
     this.#length += text.length;
   }
 
@@ -72,7 +86,7 @@ export class ByteWriter {
   }
 
   clear(): void {
-    if (this.#bytes.length > keptMax) this.#bytes = new Uint8Array(firstBytes);
+    if (this.#bytes.length > keptMax) this.#bytes = newBytes(firstBytes);
     this.#length = 0;
   }
 
@@ -85,7 +99,7 @@ export class ByteWriter {
   #makeRoom(bytes: number): void {
     const needed = this.#length + bytes;
     if (needed <= this.#bytes.length) return;
-    const larger = new Uint8Array(Math.max(needed, 2 * this.#bytes.length));
+    const larger = newBytes(Math.max(needed, 2 * this.#bytes.length));
     larger.set(this.written());
     this.#bytes = larger;
   }

@@ -14,6 +14,9 @@ export class WireError extends Error {
   }
 }
 
+/** `toString` without its look at the name of the encoding. */
+type QuickBuffer = Buffer & { latin1Slice: (start: number, end: number) => string };
+
 const longs = new BigInt64Array(1);
 const unsignedLongs = new BigUint64Array(longs.buffer);
 const words = new Int32Array(longs.buffer);
@@ -95,7 +98,7 @@ export class WireReader {
     const length = this.length();
     if (length === 0) return '';
     this.at += length;
-    return this.bytes.toString('latin1', this.at - length, this.at);
+    return (this.bytes as QuickBuffer).latin1Slice(this.at - length, this.at);
   }
 
   utf8(): string {
