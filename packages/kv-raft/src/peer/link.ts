@@ -1,4 +1,4 @@
-// One open connection to a peer after the handshake: frames out with one flush per call, frames in,
+// One open connection to a peer after the handshake: frames out with one write for all of a turn, frames in,
 // silence noticed. What a frame means is the transport's business.
 import type { Socket } from 'node:net';
 import { errorMessage } from '@corral/kit';
@@ -32,6 +32,9 @@ export type LinkEnd = {
   readonly reason: string;
 };
 
+/** The frames of this turn, which the socket holds back. */
+type Held = { readonly since: number; readonly bytesBefore: number; readonly types: number[] };
+
 /** Unsent bytes above which appends are dropped: Raft sends them again. */
 const queueBytesMax = 16 * 1024 * 1024;
 /** Above this everything is dropped. */
@@ -45,6 +48,7 @@ export class Link {
   /** The first bytes come when the answer has gone all the way, and they as well. */
   #patienceMs: number;
   #spokeAt: number;
+  #held: Held | undefined;
   #closed = false;
   #gaveUp: string | undefined;
   #silent = false;
@@ -84,14 +88,16 @@ export class Link {
     this.#options.socket.resume();
   }
 
-  /** Writes all frames with one flush. */
+  /** The frames leave with all others of this turn: a write costs much more than its bytes. */
   send(frames: readonly Encoded[]): void {
     if (this.#closed) return;
     const { socket, clock, metrics } = this.#options;
-    const startedAt = clock.now();
-    const bytesBefore = this.sentBytes;
-    const sent: number[] = [];
-    socket.cork();
+    this.#spokeAt = clock.now();
+    if (this.#held === undefined) {
+      this.#held = { since: this.#spokeAt, bytesBefore: this.sentBytes, types: [] };
+      socket.cork();
+      process.nextTick(() => this.#flush());
+    }
     for (const { type, parts } of frames) {
       const queued = socket.writableLength;
       const droppable = type === frameType.append && queued > queueBytesMax;
@@ -101,7 +107,7 @@ export class Link {
         continue;
       }
       this.sentMessages += 1;
-      sent.push(type);
+      this.#held.types.push(type);
       socket.write(frameHead(type, parts));
       for (const part of parts) {
         if (part.length === 0) continue;
@@ -109,17 +115,25 @@ export class Link {
         socket.write(part);
       }
     }
-    socket.uncork();
-    this.#spokeAt = clock.now();
-    for (const type of sent) metrics?.sent(type, this.#spokeAt - startedAt);
-    metrics?.bytesSent(this.sentBytes - bytesBefore);
   }
 
-  /** Gives the connection up. */
+  /** Gives the connection up, behind what was sent in this turn. */
   destroy(reason: string): void {
     this.#gaveUp ??= reason;
+    this.#flush();
     this.#options.socket.destroy();
     this.#close(reason);
+  }
+
+  #flush(): void {
+    if (this.#held === undefined) return;
+    const { since, bytesBefore, types } = this.#held;
+    const { socket, clock, metrics } = this.#options;
+    this.#held = undefined;
+    socket.uncork();
+    const tookMs = clock.now() - since;
+    for (const type of types) metrics?.sent(type, tookMs);
+    metrics?.bytesSent(this.sentBytes - bytesBefore);
   }
 
   #onData(chunk: Buffer): void {

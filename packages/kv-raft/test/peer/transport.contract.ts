@@ -121,6 +121,16 @@ export function describeTransport(name: string, make: MakeTransports): void {
       expect(isConnected).toBe(false);
     });
 
+    it('delivers what was sent just before its end', async () => {
+      const [a, b] = await pair();
+
+      a.transport.send([{ kind: 'timeoutNow', ...link }]);
+      await a.transport.close();
+      await b.events.until('down a lost');
+
+      expect(b.events.messages).toEqual([{ kind: 'timeoutNow', ...link }]);
+    });
+
     it('tells the others that it has gone, and nothing more arrives after its end', async () => {
       const [a, b] = await pair();
 
