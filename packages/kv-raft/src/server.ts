@@ -292,6 +292,7 @@ function serverOptions(
       ...defaultConfig,
       electionTicks: Math.round(config.electionMs / config.heartbeatMs),
       commitDelayMs,
+      askerConfirms: true,
       random: prng.fork('election'),
     },
     tickMs: config.heartbeatMs,

@@ -26,9 +26,14 @@ export type RaftConfig = {
   readonly maxCommittedBytes: number;
   /**
    * A commit index waits this long for entries to travel with, before it gets a message of its own; 0:
-   * not at all. Followers whose clients wait for it get it at once.
+   * not at all. Followers whose clients wait for it get it at once. Above 0, followers do not answer such a message.
    */
   readonly commitDelayMs: number;
+  /**
+   * A member that asks for a read counts as one that has confirmed it. With three voters such a read needs no round of
+   * heartbeats then. The host has to see to it that a member asks only its own leader, after the read has begun.
+   */
+  readonly askerConfirms?: boolean;
   /** Quick failover: delay per rank among the other members, and the random part on top. */
   readonly quickRankMs: number;
   readonly quickJitterMs: number;

@@ -55,6 +55,8 @@ export class Core {
   wakeToken = 0;
   /** A single voter that has voted for itself in this term and waits for its disk. */
   soloElection: Term | undefined = undefined;
+  /** This follower has answered an append since its last tick. */
+  hasReplied = false;
 
   // leader only
   heartbeatElapsed = 0;

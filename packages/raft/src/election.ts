@@ -22,6 +22,7 @@ export function campaign(core: Core, transfer = false): void {
 
 /** A tick of a member that does not lead. */
 export function tickElection(core: Core): void {
+  core.hasReplied = false;
   core.electionElapsed += 1;
   if (core.electionElapsed < core.electionTimeout || !core.isVoter) return;
   core.resetElectionTimer();

@@ -35,7 +35,10 @@ export function onHeartbeat(core: Core, message: Heartbeat): void {
       `${core.log.lastIndex}: entries that it had acknowledged are gone. Remove this member from ` +
       'the cluster and add it again with an empty data directory',
   );
+  // One that only tells a commit index needs no answer, as long as the leader hears from this member once a tick.
+  const isNotice = message.commit > core.commit && message.readRound === 0;
   core.advanceCommit(message.commit);
+  if (isNotice && core.hasReplied && core.config.commitDelayMs > 0) return;
   core.sendAfterSave({
     kind: 'heartbeatReply',
     from: core.id,
@@ -74,5 +77,6 @@ function reply(
   to: AppendReply['to'],
   answer: Pick<AppendReply, 'accepted' | 'index' | 'hintIndex' | 'hintTerm'>,
 ): void {
+  core.hasReplied = true;
   core.sendAfterSave({ kind: 'appendReply', from: core.id, to, term: core.term, ...answer });
 }

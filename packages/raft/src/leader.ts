@@ -51,10 +51,20 @@ export function requestRead(
   if (core.role !== 'leader' || core.leaving) return refuse(core, 'not-leader');
   // Before an entry of the own term is committed the commit index may be an old one (6.4).
   if (core.log.term(core.commit) !== core.term) core.reads.addEarly(id);
+  else if (isConfirmedBy(core, askedBy)) core.confirmedReads.push({ id, index: core.commit });
   else core.reads.add(id);
   if (askedBy !== undefined) noteWaiting(core, askedBy, core.commit);
   core.broadcastDue = true;
   return { ok: true };
+}
+
+/**
+ * A round proves that a majority had no later term when the read had begun. The question proves that of the asker, who
+ * took this member for its leader, and this member knows it of itself.
+ */
+function isConfirmedBy(core: Core, asker: NodeId | undefined): boolean {
+  if (asker === undefined || core.config.askerConfirms !== true) return false;
+  return isMajority(core, new Set([core.id, asker]));
 }
 
 export function transferLeadership(core: Core, to: NodeId): { readonly ok: true } | Refusal {

@@ -1,7 +1,7 @@
 // The answers of a follower to its leader: old and repeated messages too have answers that a leader can count on.
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../src/index.js';
-import { Bench, append } from './support/bench.js';
+import { Bench, append, heartbeat } from './support/bench.js';
 
 /** Entries 1 to 5 are gone; 6 and 7 are held, and 6 is committed. */
 function compacted(): Bench {
@@ -55,5 +55,39 @@ describe('a snapshot from the leader', () => {
     bench.step(install(2, 2));
 
     expect(bench.core.status()).toMatchObject({ lastIndex: 3, commit: 2 });
+  });
+});
+
+describe('a heartbeat that only tells a commit index', () => {
+  /** It has just acknowledged entries 1 and 2. */
+  function follower(commitDelayMs = 1): Bench {
+    const bench = new Bench({ term: 1, config: { commitDelayMs } });
+    bench.step(append('b', 1, [0, 0], [1, 1]));
+    return bench;
+  }
+
+  it('gets no answer', () => {
+    const bench = follower();
+
+    expect(bench.step(heartbeat('b', 1, 1))).toEqual([]);
+    expect(bench.core.commit).toBe(1);
+  });
+
+  it('gets one where commit indexes do not wait', () => {
+    expect(follower(0).step(heartbeat('b', 1, 1))).toMatchObject([{ kind: 'heartbeatReply' }]);
+  });
+
+  it('gets one after a tick without an answer: on a slow link the leader would hear nothing for long', () => {
+    const bench = follower();
+    bench.tick(1);
+
+    expect(bench.step(heartbeat('b', 1, 1))).toMatchObject([{ kind: 'heartbeatReply' }]);
+  });
+
+  it.each([
+    ['asks about a round of reads', heartbeat('b', 1, 1, 7)],
+    ['tells nothing new', heartbeat('b', 1, 0)],
+  ])('is none that %s', (_what, message) => {
+    expect(follower().step(message)).toMatchObject([{ kind: 'heartbeatReply' }]);
   });
 });

@@ -114,3 +114,38 @@ describe('a leader that is removed', () => {
     expect(roles).toEqual(['leader', 'follower']);
   });
 });
+
+describe('a member that asks for a read, where that confirms it', () => {
+  const config = { askerConfirms: true };
+
+  it('is a majority of three with its leader: no round goes out', () => {
+    const bench = settledLeader({ config });
+    bench.core.requestRead(7, 'b');
+
+    expect(roundOf(bench.settle())).toBe(0);
+    expect(bench.reads).toEqual([{ id: 7, index: 1 }]);
+  });
+
+  it.each([
+    ['is one of five', { config, voters: ['a', 'b', 'c', 'd', 'e'] }, 'b'],
+    ['does not vote', { config }, 'z'],
+    ['is the leader itself', { config }, 'a'],
+    ['has a host that promises nothing', {}, 'b'],
+  ])('waits for a round if it %s', (_why, options, asker) => {
+    const bench = settledLeader(options);
+    bench.core.requestRead(7, asker);
+
+    expect(roundOf(bench.settle())).toBe(1);
+    expect(bench.reads).toEqual([]);
+  });
+
+  it('waits for an entry of the term', () => {
+    const bench = new Bench({ config, log: [1], term: 1 });
+    bench.lead('b');
+    bench.core.requestRead(7, 'b');
+
+    bench.settle();
+
+    expect(bench.reads).toEqual([]);
+  });
+});

@@ -31,7 +31,7 @@ export class LeaderReads {
     return true;
   }
 
-  /** Another member asks this one. */
+  /** Another member asks this one, which it takes for its leader: the core counts on that (`askerConfirms`). */
   askedBy(from: NodeId, round: number): void {
     if (!this.#askCore({ from, round })) this.#answer(from, round, undefined);
   }

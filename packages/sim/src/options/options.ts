@@ -130,6 +130,7 @@ export function drawOptions(prng: Prng): SimOptions {
       maxAppendBytes: pick(defaultConfig.maxAppendBytes, defaultConfig.maxAppendBytes, 500),
       maxInflightMessages: pick(64, 64, 2),
       commitDelayMs: pick(2, 2, 0, 50),
+      askerConfirms: true,
       maxCommittedBytes: pick(defaultConfig.maxCommittedBytes, 500),
     },
     snapshotCount: pick(10_000, 100, 20, 5),
