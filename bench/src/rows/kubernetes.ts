@@ -95,12 +95,18 @@ async function play({ sides, folder, rounds, scale, say }: Context): Promise<rea
   }
   const [ofOwn = [], ofDoors = [], ofTheirs = []] = targets.map(({ turns }) => turns);
   const costs = ofDoors.map(({ rate }, i) => 100 * (1 - rate / (ofOwn[i]?.rate ?? Number.NaN)));
+  // Rates vary by more than the doors cost. The keeper's time beside that of all programs does not.
+  const cpuCosts = ofDoors.map(({ cpu }, i) => {
+    const ofDoorsAlone = cpu.keeper - (ofOwn[i]?.cpu.keeper ?? Number.NaN);
+    return (100 * ofDoorsAlone) / (cpu.apiServer + cpu.members + cpu.keeper);
+  });
   const rateOf = ({ rate }: Turn): number => rate;
   const unit = 'µs an object';
   return [
     figure([ofOwn, ofTheirs], "by the nodes' own addresses", '/s', rateOf, { ratioLeast: 1.3 }),
     figure([ofDoors, ofTheirs], 'through the doors', '/s', rateOf),
     { what: 'doors cost', unit: '%', values: [costs, []], goal: { most: 5 } },
+    { what: 'doors cost, of all CPU time', unit: '%', values: [cpuCosts, []], goal: { most: 5 } },
     figure([ofOwn, ofTheirs], 'CPU of the API server', unit, ({ cpu }) => cpu.apiServer),
     figure([ofOwn, ofTheirs], 'CPU of the members', unit, ({ cpu }) => cpu.members),
     figure([ofOwn, []], 'CPU of the keeper', unit, ({ cpu }) => cpu.keeper),

@@ -38,7 +38,7 @@ export const loadRows: readonly Row[] = (
       workload: { writes: 1 },
       connections: 64,
       asks: 'all',
-      rate: {},
+      rate: { ratioLeast: 2 },
       onOneCore: writesOnOneCore,
       p99: { ratioMost: 1 },
     },

@@ -1,14 +1,15 @@
-// Where the time of a leader goes while all write: what stands between a rate and a higher one.
+// Where the time of a leader goes under load: what stands between a rate and a higher one.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { loadCalls } from '../h2load.js';
+import { callTimes, loadCalls } from '../h2load.js';
+import type { Call } from '../h2load.js';
 import { list } from '../lists.js';
 import { fill, largeFlags } from '../objects.js';
 import type { Context, Figure, Row } from '../row.js';
 import { Trio } from '../trio.js';
-import type { Api } from '../trio.js';
+import type { Api, Member } from '../trio.js';
 import { load } from '../wrk.js';
-import { put } from './v3.js';
+import { callers, put, range, txn } from './v3.js';
 
 /** What `node --cpu-prof` writes; times in µs. */
 export type CpuProfile = {
@@ -32,25 +33,17 @@ export const profileRows: readonly Row[] = [
   {
     id: 'profile',
     what: "a leader's own thread, PUT, 64 connections",
-    play: (context) => {
-      return play(context, 'v2', ({ members }) => {
-        const urls = members.map(({ client }) => client);
-        const to = { urls, connections: 64, seconds: loadSeconds };
-        return load(context.folder, { name: 'put', writes: 1 }, to);
-      });
-    },
+    play: (context) => play(context, 'v2', ({ members }) => putFrom(context, members, 64)),
   },
   {
-    id: 'v3-profile',
-    api: 'v3',
-    what: "v3: a leader's own thread, Put, 64 callers",
-    play: (context) => {
-      return play(context, 'v3', ({ members }) => {
-        const urls = members.map(({ client }) => client);
-        return loadCalls(context.folder, put, { urls, callers: 64, seconds: loadSeconds });
-      });
-    },
+    id: 'put-1-profile',
+    what: "a leader's own thread, PUT to it, 1 connection",
+    play: (context) =>
+      play(context, 'v2', async (trio) => putFrom(context, [await trio.leader()], 1)),
   },
+  profileOf('v3-profile', 'Put', put),
+  profileOf('v3-txn-profile', 'Txn', txn),
+  profileOf('v3-range-profile', 'linearizable Range', range),
   {
     id: 'v3-list-profile',
     api: 'v3',
@@ -59,6 +52,26 @@ export const profileRows: readonly Row[] = [
     play: (context) => play(context, 'v3', (trio) => listAgain(context, trio)),
   },
 ];
+
+function profileOf(id: string, what: string, call: Call): Row {
+  const ask = async ({ folder }: Context, { members }: Trio): Promise<void> => {
+    const urls = members.map(({ client }) => client);
+    // The key has to be there.
+    await callTimes(folder, put, { url: urls[0] ?? '', times: 1 });
+    await loadCalls(folder, call, { urls, callers, seconds: loadSeconds });
+  };
+  return {
+    id,
+    api: 'v3',
+    what: `v3: a leader's own thread, ${what}, ${callers} callers`,
+    play: (context) => play(context, 'v3', (trio) => ask(context, trio)),
+  };
+}
+
+function putFrom({ folder }: Context, asked: readonly Member[], connections: number) {
+  const urls = asked.map(({ client }) => client);
+  return load(folder, { name: 'put', writes: 1 }, { urls, connections, seconds: loadSeconds });
+}
 
 async function play(
   { sides: [side], folder, say }: Context,

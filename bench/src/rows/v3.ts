@@ -25,6 +25,19 @@ export const put: Call = {
   path: `${kv}/Put`,
   message: putRequest.encode({ key, value }),
 };
+export const txn: Call = {
+  name: 'txn',
+  path: `${kv}/Txn`,
+  message: txnRequest.encode({
+    compare: [{ key, target: 1, result: 1, createRevision: 0 }],
+    success: [{ requestPut: { key, value } }, { requestRange: { key } }],
+  }),
+};
+export const range: Call = {
+  name: 'range',
+  path: `${kv}/Range`,
+  message: rangeRequest.encode({ key }),
+};
 
 export const v3Rows: readonly Row[] = (
   [
@@ -39,20 +52,14 @@ export const v3Rows: readonly Row[] = (
     {
       id: 'v3-txn',
       what: 'Txn of a comparison, a Put and a Range',
-      call: {
-        path: `${kv}/Txn`,
-        message: txnRequest.encode({
-          compare: [{ key, target: 1, result: 1, createRevision: 0 }],
-          success: [{ requestPut: { key, value } }, { requestRange: { key } }],
-        }),
-      },
+      call: txn,
       rate: { ratioLeast: 2 },
       p99: { ratioMost: 1 },
     },
     {
       id: 'v3-range',
       what: 'linearizable Range of one key',
-      call: { path: `${kv}/Range`, message: rangeRequest.encode({ key }) },
+      call: range,
       rate: { ratioLeast: 3 },
     },
     {
