@@ -50,7 +50,7 @@ export async function inProcess(
     readonly ask?: (question: string) => Promise<string>;
     readonly signal?: AbortSignal;
     readonly stdin?: Buffer;
-    readonly onLeave?: (leave: Leave) => void;
+    readonly onLeave?: (leave: Leave | undefined) => void;
     /** Sees results as they come. */
     readonly onStdout?: (text: string) => void;
     /** Sees progress as it comes. */

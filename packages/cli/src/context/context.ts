@@ -32,8 +32,8 @@ export type Context = {
     ((question: string, how?: { readonly isSecret?: boolean }) => Promise<string>) | undefined;
   /** Others see the words of a command line in lists of processes: from now on no more. */
   readonly hideWords?: (() => void) | undefined;
-  /** Ctrl-C says `undoing`, in a sentence; a second one leaves at once, and says how to go on. */
-  readonly onLeave: (leave: Leave) => void;
+  /** Ctrl-C says `undoing`, in a sentence; a second one leaves at once, and says how to go on. Undefined: nothing is left to undo. */
+  readonly onLeave: (leave: Leave | undefined) => void;
 };
 
 /** $CORRAL_HOME, else the XDG state folder. */

@@ -49,7 +49,7 @@ export class Endings {
   }
 
   /** Ctrl-C says what it undoes; a second one leaves at once, and says how to go on. */
-  readonly onLeave = (leave: Leave): void => {
+  readonly onLeave = (leave: Leave | undefined): void => {
     this.#toLeave = leave;
   };
 

@@ -26,6 +26,16 @@ export async function bounded<T>(
   bounds: Bounds,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
+  const result = await withinTime(bounds, work);
+  // The work is done and stays, whatever ends the command now.
+  bounds.context.onLeave(undefined);
+  return result;
+}
+
+async function withinTime<T>(
+  bounds: Bounds,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
   const { context, timeout } = bounds;
   if (timeout === undefined) return work(context.signal);
   const limitMs = duration('--timeout', timeout);

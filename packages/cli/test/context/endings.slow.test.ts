@@ -81,6 +81,15 @@ it.skipIf(!hasTerminals)('up undoes what it made when its terminal is closed', a
   expect(existsSync(join(home, 'clusters', 'half'))).toBe(false);
 });
 
+it('up whose result nobody reads keeps its cluster, and does not say otherwise', async () => {
+  const line = `'${launcher}' up unread --central 1 --workers 0 | true`;
+
+  const { stderr } = await asProcess(['-c', line], { home, by: ['bash'] });
+
+  expect(stderr).not.toContain('is removed');
+  expect((await corral('status', '--name', 'unread')).stdout).toMatch(/^HEALTHY/);
+});
+
 describe('a second signal', () => {
   type Fake = EventEmitter & { readonly exit: (code: number) => void };
 

@@ -87,7 +87,8 @@ function leave(words: readonly string[], begun: RegExp, scene: Scene): Promise<R
       interrupted.abort(new Error('interrupted'));
       resolve({ stdout: `${hint}\n`, stderr: said, ended });
     };
-    const onLeave = (one: { readonly hint: string }): void => {
+    const onLeave = (one: { readonly hint: string } | undefined): void => {
+      if (one === undefined) return;
       hint = one.hint;
       // By then the command has begun its next step.
       setImmediate(() => hear(''));
