@@ -82,7 +82,7 @@ async function runDiskCheck(command: Command, around: Surroundings): Promise<num
   const verdict =
     violation === undefined
       ? 'no acknowledged entry was lost without a word'
-      : `a rule was broken: ${violation}\n  again: npx corral-sim ${kind} --seed ${seed}`;
+      : `a rule was broken: ${violation}\n  again: corral-sim ${kind} --seed ${seed}`;
   const text = `${points} ${what}, ${recoveries} recoveries${codes.join('')}\n${verdict}\n`;
   tellResult({ seed, ...found }, text, command, around);
   return violation === undefined ? exitCode.fine : exitCode.violation;
@@ -126,7 +126,7 @@ async function shrinkFailure(
 function lineFor(seed: number, { profile: name, world }: Command): string {
   const flag = name === 'swarm' ? '' : ` --profile ${name}`;
   const changed = Object.keys(world).length === 0 ? '' : ` --world '${JSON.stringify(world)}'`;
-  return `npx corral-sim --seed ${seed}${flag}${changed} --trace`;
+  return `corral-sim --seed ${seed}${flag}${changed} --trace`;
 }
 
 function progress({ seeds, virtualMs, cpuMs, failures }: Report): string {

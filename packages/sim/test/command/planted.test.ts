@@ -22,9 +22,9 @@ it('a disk that forgets what it has synced is noticed at the next crash', async 
   expect(found.code).toBe(exitCode.violation);
   expect(found.out).toMatch(/^seed 5 broke a rule after [\d.]+ simulated seconds\n/);
   expect(found.out).toContain('a member that nobody damaged starts: n');
-  expect(found.out).toContain('  again: npx corral-sim --seed 5 --profile crash --trace\n');
+  expect(found.out).toContain('  again: corral-sim --seed 5 --profile crash --trace\n');
 
-  const [, again = ''] = /^smallest: npx corral-sim (.*)$/m.exec(found.out) ?? [];
+  const [, again = ''] = /^smallest: corral-sim (.*)$/m.exec(found.out) ?? [];
   const smaller = await run(again);
 
   expect(smaller.out).toContain('a member that nobody damaged starts: n');
