@@ -30,7 +30,8 @@ start() {
   fi
   rm -f "$containerd"
   grep -q '^cgroup' /proc/mounts || cgroupfs-mount
-  setsid dockerd >>"$log" 2>&1 </dev/null &
+  # The engine outlives its caller, and so the caller's temporary folder.
+  setsid env -u TMPDIR dockerd >>"$log" 2>&1 </dev/null &
   local engine=$!
   until docker version >/dev/null 2>&1; do
     if ! kill -0 "$engine" 2>/dev/null; then
