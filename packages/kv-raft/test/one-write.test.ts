@@ -18,8 +18,17 @@ function declares(source: string, name: string): boolean {
   const declaration = new RegExp(`^(export )?(async )?(function|class) ${outer}\\b[^]*?^}$`, 'm');
   const body = declaration.exec(source)?.[0];
   if (body === undefined || inner === undefined) return body !== undefined;
-  return new RegExp(`^ {2,4}(async |readonly )?${inner}([(<]|: .* =>)`, 'm').test(body);
+  // Methods of a class are indented once, and those of an object that a function gives twice. A call ends with `;`.
+  const indent = body.split('\n')[0]?.includes('class ') === true ? 2 : 4;
+  const method = `^ {${indent}}(async |readonly )?${inner}([(<]|: .* =>).*(?<!;)$`;
+  return new RegExp(method, 'm').test(body);
 }
+
+it('a call of a function does not count as its declaration', () => {
+  const source = 'class Host {\n  turn(): void {\n    flush();\n  }\n}\n';
+
+  expect([declares(source, 'Host.turn'), declares(source, 'Host.flush')]).toEqual([true, false]);
+});
 
 it('each function on the page is in the file that stands behind it', () => {
   const links = [...page.matchAll(/`([^`]+)`\s+\(`([^`]+)`\)/g)];
