@@ -36,6 +36,17 @@ export const reads: readonly Mutant[] = [
     violates: /linearizable/,
   },
   {
+    name: 'asker-is-enough',
+    rule: 'R20',
+    does: 'answers the read of another member without asking, though the two are no majority',
+    file: 'raft/src/leader.ts',
+    from: 'return isMajority(core, new Set([core.id, asker]));',
+    to: 'return core.voters.size > 0;',
+    judge: 'core',
+    aim: 'minorities',
+    violates: /linearizable/,
+  },
+  {
     name: 'forgotten-round',
     rule: 'R20',
     does: 'forgets reads that are out when the last other voter goes',

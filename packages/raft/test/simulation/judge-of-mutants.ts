@@ -10,6 +10,7 @@ type Aim = (drawn: SimOptions) => SimOptions;
 
 const aims: Readonly<Record<string, Aim>> = {
   'old leaders': aimAtOldLeaders,
+  minorities: aimAtMinorities,
   leftovers: aimAtLeftovers,
   'leaving leaders': aimAtLeavingLeaders,
   'old snapshots': aimAtOldSnapshots,
@@ -66,6 +67,12 @@ function aimAtLeftovers(drawn: SimOptions): SimOptions {
     proposeEveryMs: 6,
     readEveryMs: 100,
   };
+}
+
+/** Old leaders of five that keep a follower, whose clients read. */
+function aimAtMinorities(drawn: SimOptions): SimOptions {
+  const everyMs = { ...noFaults, partition: 300 };
+  return { ...aimAtOldLeaders(drawn), voters: 5, everyMs };
 }
 
 /** Two voters, of which the leader is removed and may crash at that moment. */

@@ -21,6 +21,7 @@ import type { World } from './world.js';
 type PendingRead = { readonly floor: number };
 
 const snapshotsKept = 8;
+const questionMsMax = 300;
 
 export class Member {
   readonly id: NodeId;
@@ -136,11 +137,27 @@ export class Member {
     });
   }
 
+  /** A follower asks its leader. The question may come much later, also through a cut. */
   read(id: number): void {
-    const floor = this.#world.appliedMax;
-    this.input((core) => {
-      if (core.requestRead(id).ok) this.pendingReads.set(id, { floor });
+    const world = this.#world;
+    const floor = world.appliedMax;
+    this.input(({ leader = this.id }) => {
+      if (leader === this.id) {
+        this.#askCore(id, floor);
+        return;
+      }
+      const delayMs = world.network.healed ? 0 : questionMsMax * this.#prng.next() ** 4;
+      world.at(world.now + delayMs, () => {
+        const asked = world.member(leader);
+        asked.input(() => asked.#askCore(id, floor, this.id));
+      });
     });
+  }
+
+  #askCore(id: number, floor: number, askedBy?: NodeId): void {
+    if (this.core?.requestRead(id, askedBy).ok !== true) return;
+    this.pendingReads.set(id, { floor });
+    if (askedBy !== undefined) this.#world.verdicts.count('reads of followers');
   }
 
   #planTick(): void {

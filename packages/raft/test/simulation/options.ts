@@ -88,6 +88,7 @@ export function drawOptions(prng: Prng): SimOptions {
       checkQuorum: chance(0.75),
       maxAppendBytes: pick([1, 100, 1_000_000]),
       commitDelayMs: pick([0, 2, 50]),
+      askerConfirms: true,
       maxInflightMessages: pick([1, 3, 64]),
       maxInflightBytes: pick([50, 1_000_000]),
       maxUncommittedBytes: pick([400, 1_000_000]),

@@ -16,6 +16,7 @@ const sometimes = [
   'overwritten entries',
   'acknowledged',
   'reads',
+  'reads of followers',
   'snapshots installed',
   'membership changes',
   'learners added',
