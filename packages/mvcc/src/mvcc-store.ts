@@ -56,7 +56,7 @@ export class MvccStore {
   readonly #hub = new WatchHub(this.#keyspace);
   /** All readings have it together: many short ones may begin in one turn. */
   readonly #pace = new Pace(stepsMaxByDefault);
-  /** Steps of changes since one of them paused: many may come in one turn, too. */
+  /** Steps of changes in parts since one of them paused: many may come in one turn, too. */
   #changed = 0;
 
   /** 1 when nothing was written; each request that changes something takes one. */

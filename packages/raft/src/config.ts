@@ -26,7 +26,8 @@ export type RaftConfig = {
   readonly maxCommittedBytes: number;
   /**
    * A commit index waits this long for entries to travel with, before it gets a message of its own; 0:
-   * not at all. Followers whose clients wait for it get it at once. Above 0, followers do not answer such a message.
+   * not at all. Followers whose clients wait for it get it at once. A follower with a delay above 0 leaves such
+   * a message unanswered if it has answered an append since its last tick.
    */
   readonly commitDelayMs: number;
   /**

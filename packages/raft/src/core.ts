@@ -55,7 +55,7 @@ export class Core {
   wakeToken = 0;
   /** A single voter that has voted for itself in this term and waits for its disk. */
   soloElection: Term | undefined = undefined;
-  /** This follower has answered an append since its last tick. */
+  /** This follower has answered an append since its last tick, and its last new connection. */
   hasReplied = false;
 
   // leader only

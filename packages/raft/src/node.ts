@@ -131,7 +131,10 @@ export class RaftNode {
     return leading.isLeaving(this.#core, node);
   }
 
-  /** Asks for a linearizable read; `id` comes back in Ready.reads or Ready.failedReads. */
+  /**
+   * Asks for a linearizable read; `id` comes back in Ready.reads or Ready.failedReads. `askedBy` is another member that
+   * waits for it. With `askerConfirms` that member must have taken this one for its leader after the read began.
+   */
   requestRead(id: number, askedBy?: NodeId): { readonly ok: true } | Refusal {
     return leading.requestRead(this.#core, id, askedBy);
   }
@@ -159,6 +162,8 @@ export class RaftNode {
 
   /** The transport is connected to `node`, which may have missed what was said before. */
   reportReachable(node: NodeId): void {
+    // The leader's greeting needs its answer, whatever it tells.
+    this.#core.hasReplied = false;
     if (this.#core.role === 'leader') leading.greet(this.#core, node);
     else election.onReachable(this.#core, node);
   }

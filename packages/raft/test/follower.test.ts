@@ -77,6 +77,13 @@ describe('a heartbeat that only tells a commit index', () => {
     expect(follower(0).step(heartbeat('b', 1, 1))).toMatchObject([{ kind: 'heartbeatReply' }]);
   });
 
+  it('gets one on a new connection: the leader waits for it to send entries again', () => {
+    const bench = follower();
+    bench.core.reportReachable('b');
+
+    expect(bench.step(heartbeat('b', 1, 1))).toMatchObject([{ kind: 'heartbeatReply' }]);
+  });
+
   it('gets one after a tick without an answer: on a slow link the leader would hear nothing for long', () => {
     const bench = follower();
     bench.tick(1);

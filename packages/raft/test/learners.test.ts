@@ -33,6 +33,15 @@ describe('a leader and its learner', () => {
     expect(ofKind(sent, 'append').map(({ to }) => to)).toContain('l');
   });
 
+  it('its question for a read confirms nothing', () => {
+    const bench = leaderWithLearner(undefined, { askerConfirms: true });
+    bench.core.requestRead(7, 'l');
+
+    bench.settle();
+
+    expect(bench.reads).toEqual([]);
+  });
+
   it('its acknowledgement commits nothing', () => {
     const bench = leaderWithLearner();
     bench.propose();

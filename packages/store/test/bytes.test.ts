@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { ByteReader, ByteWriter } from '../src/bytes.js';
 import { crc32 } from '../src/crc32.js';
 
@@ -44,6 +44,19 @@ describe('ByteWriter and ByteReader', () => {
         expect(read).toEqual(values);
       }),
     );
+  });
+
+  it('carry long texts where there is no Buffer', async () => {
+    const text = '\0\u00ff and more than sixteen bytes';
+    vi.resetModules();
+    vi.stubGlobal('Buffer', undefined);
+    const plain = await import('../src/bytes.js').finally(() => vi.unstubAllGlobals());
+    const writer = new plain.ByteWriter();
+
+    writer.latin1(text);
+
+    expect(Buffer.isBuffer(writer.written())).toBe(false);
+    expect(readerOf(writer.written()).latin1()).toBe(text);
   });
 
   it.each([

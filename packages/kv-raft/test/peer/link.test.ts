@@ -1,0 +1,35 @@
+import type { Socket } from 'node:net';
+import { Duplex } from 'node:stream';
+import { systemClock } from '@corral/kit';
+import { expect, it, onTestFinished } from 'vitest';
+import { frameType } from '../../src/peer/codec.js';
+import { frameHeadBytes } from '../../src/peer/frame.js';
+import { Link } from '../../src/peer/link.js';
+
+it('the frames of one turn leave with one write', async () => {
+  const writes: number[] = [];
+  const socket = new Duplex({
+    read: () => undefined,
+    writev(chunks, done) {
+      writes.push(Buffer.concat(chunks.map(({ chunk }) => chunk as Buffer)).length);
+      done();
+    },
+  });
+  const nothing = (): void => undefined;
+  const link = new Link({
+    socket: Object.assign(socket, { setNoDelay: nothing }) as unknown as Socket,
+    clock: systemClock,
+    silenceMs: 60_000,
+    pingMs: 60_000,
+    onFrame: nothing,
+    onPart: nothing,
+    onClose: nothing,
+  });
+  onTestFinished(() => link.destroy('the test is over'));
+
+  link.send([{ type: frameType.ping, parts: [] }]);
+  link.send([{ type: frameType.ping, parts: [] }]);
+  await new Promise(setImmediate);
+
+  expect(writes).toEqual([2 * frameHeadBytes]);
+});
