@@ -82,7 +82,9 @@ async function play(
   const [node = '', ...program] = side.program;
   const flags = ['--cpu-prof', '--cpu-prof-interval', '500', '--cpu-prof-dir', folder];
   const profiled = { ...side, program: [node, ...flags, ...program] };
-  const trio = await Trio.start({ side: profiled, folder, api, flags: largeFlags });
+  // A member without the v3 API refuses these.
+  const more = api === 'v3' ? largeFlags : [];
+  const trio = await Trio.start({ side: profiled, folder, api, flags: more });
   const { child } = await trio.leader();
   await ask(trio);
   await trio.stop('SIGINT');
