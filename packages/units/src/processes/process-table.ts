@@ -41,9 +41,11 @@ function environmentOf(pid: number): readonly string[] {
 function hasNoEnvironment(pid: number): boolean {
   const fields = statOf(pid);
   const [state = 'X'] = fields;
-  const [flags, start, end] = [fields[6], fields[47], fields[48]].map(Number);
+  const [flags, code, start, end] = [fields[6], fields[23], fields[47], fields[48]].map(Number);
   const isOfKernel = ((flags ?? 0) & 0x0020_0000) !== 0;
-  return state === 'Z' || state === 'X' || isOfKernel || (start === end && end !== 0);
+  // The environment of a new program is empty while the kernel lays it out. The address of its code comes after that.
+  const isEmpty = start === end && end !== 0 && code !== 0;
+  return state === 'Z' || state === 'X' || isOfKernel || isEmpty;
 }
 
 /** Undefined when it has ended. */
