@@ -6,15 +6,12 @@ import { GrpcError } from '@corral/grpc';
 /** The client that waits for the work. */
 type Waiting = { onCancel: (() => void) | undefined };
 
-/** Further ones wait for a turn of their own. */
-const begunMax = 4;
-
 export class Scheduler {
   readonly #defer: (run: () => void) => void;
   readonly #onFinished: () => void;
   readonly #waiting: (() => void)[] = [];
-  /** Long works that began in this turn. */
-  #begun = 0;
+  /** A long work began in this turn: further ones wait for a turn of their own. */
+  #hasBegun = false;
 
   /** `defer` runs a function behind the input that is there. */
   constructor(defer: (run: () => void) => void, onFinished: () => void) {
@@ -28,10 +25,10 @@ export class Scheduler {
    */
   run<Value>(parts: Generator<undefined, Value>, client?: Waiting): Value | Promise<Value> {
     // Many clients may come in the same turn.
-    if (this.#begun < begunMax) {
+    if (!this.#hasBegun) {
       const first = parts.next();
       if (first.done === true) return first.value;
-      this.#begun += 1;
+      this.#hasBegun = true;
     }
     return this.#finish(parts, client);
   }
@@ -60,7 +57,7 @@ export class Scheduler {
   }
 
   #call(): void {
-    this.#begun = 0;
+    this.#hasBegun = false;
     const turn = this.#waiting.shift();
     if (this.#waiting.length > 0) this.#defer(() => this.#call());
     turn?.();

@@ -35,6 +35,14 @@ it('short work is done at once and is no promise', () => {
   expect(waiting()).toBe(0);
 });
 
+it('of long works that come in one turn, only the first begins in it', () => {
+  const { scheduler, steps, work } = byHand();
+
+  for (const name of ['a', 'b', 'c']) void scheduler.run(work(name, 3));
+
+  expect(steps).toEqual(['a1']);
+});
+
 it('a turn has one part, whoever waits', async () => {
   const { scheduler, turn, steps, work, waiting } = byHand();
   const both = Promise.all([scheduler.run(work('a', 3)), scheduler.run(work('b', 3))]);
@@ -47,8 +55,8 @@ it('a turn has one part, whoever waits', async () => {
   }
 
   expect(await both).toEqual(['a', 'b']);
-  expect(perTurn).toEqual([1, 1, 0, 0]);
-  expect(steps.slice(0, 4)).toEqual(['a1', 'b1', 'a2', 'b2']);
+  expect(perTurn).toEqual([1, 1, 0, 1, 0]);
+  expect(steps.filter((step) => /\d/.test(step))).toEqual(['a1', 'a2', 'b1', 'b2']);
 });
 
 it('a client that leaves ends its work, and whoever listened before hears it, too', async () => {
