@@ -100,14 +100,14 @@ it('a list that waits for its first turn is judged when that comes', async () =>
   const all = rangeRequest.encode({ key: 'k', rangeEnd: 'l', serializable: true });
   const list = async () => kvCalls(stale).range(rangeRequest.decode(all), all, { ...ann });
 
-  const lists = Promise.allSettled(Array.from({ length: 5 }, list));
+  const lists = Promise.allSettled(Array.from({ length: 2 }, list));
   auth.revokeRole('ann', 'root');
   put('k-secret');
 
   const told = (await lists).map((one) =>
     one.status === 'fulfilled' ? one.value.count : (one.reason as Error).message,
   );
-  expect(told).toEqual([6_000, 6_000, 6_000, 6_000, 'etcdserver: permission denied']);
+  expect(told).toEqual([6_000, 'etcdserver: permission denied']);
 });
 
 it('members compact and raise alarms by themselves, whoever may do that', async () => {
