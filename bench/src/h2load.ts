@@ -100,7 +100,7 @@ export function timeCalls(
   );
 }
 
-/** Gives the sender of this call to `url`. */
+/** Writes the message to a file, and gives the arguments with which h2load sends it to `url`. */
 function wordsOf(folder: string, { name, path, message }: Call, url: string): string[] {
   const data = join(folder, name);
   writeFileSync(data, framed(message));

@@ -9,7 +9,7 @@ const firstBytes = 4096;
 /** A buffer that grew beyond this for one huge value is not kept. */
 const keptMax = 4 * 1024 * 1024;
 
-/** Buffers of Node take a text by themselves, ten times as fast as a loop. This package runs without Node, too. */
+/** Buffers of Node take a long text faster than a loop does. This package runs without Node, too. */
 type TextTaker = Uint8Array & { latin1Write(text: string, start: number, length: number): number };
 const { Buffer: nodeBuffer } = globalThis as {
   Buffer?: { allocUnsafeSlow(length: number): Uint8Array };
