@@ -17,7 +17,7 @@ export type Rates = {
   readonly onOneCore?: Goal | undefined;
 };
 
-type Measured = LoadResult & { readonly cpuMicros: number; readonly kernelMicros: number };
+type Measured = LoadResult & { readonly cpuMicros: number };
 
 export async function measureRates(
   context: Context,
@@ -27,12 +27,10 @@ export async function measureRates(
   const measure = (): Promise<Pair<readonly Measured[]>> =>
     turns(context, async (side) => {
       const trio = trios[side];
-      const [cpuBefore, kernelBefore] = [trio.cpuMs(), trio.kernelMs()];
+      const before = trio.cpuMs();
       const result = await ask(trio, context.seconds);
       if (result.errors > 0) throw new Error(`${trio.side.name}: ${result.errors} requests failed`);
-      const microsEach = (ms: number): number => (ms * 1000) / result.requests;
-      const cpuMicros = microsEach(trio.cpuMs() - cpuBefore);
-      return { ...result, cpuMicros, kernelMicros: microsEach(trio.kernelMs() - kernelBefore) };
+      return { ...result, cpuMicros: ((trio.cpuMs() - before) * 1000) / result.requests };
     });
   const rateOf = ({ perSecond }: Measured): number => perSecond;
   const results = await measure();
@@ -41,7 +39,6 @@ export async function measureRates(
     figure(results, 'p50', 'ms', ({ p50Ms }) => p50Ms),
     figure(results, 'p99', 'ms', ({ p99Ms }) => p99Ms, p99),
     figure(results, 'CPU', 'µs a request', ({ cpuMicros }) => cpuMicros),
-    figure(results, 'CPU in the kernel', 'µs a request', ({ kernelMicros }) => kernelMicros),
   ];
   // It is a goal beside etcd. Two versions of ours are compared by their CPU time.
   if (onOneCore === undefined || trios[1].side.version === undefined) return figures;

@@ -184,11 +184,6 @@ export class Trio implements AsyncDisposable {
     return sum(this.members, ({ child }) => cpuMsOf(child?.pid));
   }
 
-  /** The part of that in which the kernel worked for them. */
-  kernelMs(): number {
-    return sum(this.members, ({ child }) => timesOf(child?.pid).kernelMs);
-  }
-
   /** Bytes of memory that the members hold, the largest of them. */
   rssBytes(): number {
     return Math.max(...this.members.map(({ child }) => rssBytesOf(child?.pid)));
@@ -212,18 +207,12 @@ export async function end(member: Member, signal: NodeJS.Signals = 'SIGKILL'): P
   await gone;
 }
 
-/** CPU milliseconds of a process. */
+/** CPU milliseconds of a process, from /proc/PID/stat. */
 export function cpuMsOf(pid: number | undefined): number {
-  const { userMs, kernelMs } = timesOf(pid);
-  return userMs + kernelMs;
-}
-
-function timesOf(pid: number | undefined): { readonly userMs: number; readonly kernelMs: number } {
-  if (pid === undefined) return { userMs: 0, kernelMs: 0 };
+  if (pid === undefined) return 0;
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  const msOf = (field: number): number => (Number(fields[field]) * 1000) / clockTicksPerSecond;
-  return { userMs: msOf(11), kernelMs: msOf(12) };
+  return ((Number(fields[11]) + Number(fields[12])) * 1000) / clockTicksPerSecond;
 }
 
 export function rssBytesOf(pid: number | undefined): number {
