@@ -11,8 +11,10 @@ containerd=/var/run/docker/containerd/containerd.pid
 
 # runs PIDFILE PROGRAM: the pid may be that of another program by now; a zombie is gone, too.
 runs() {
-  [ -e "$1" ] && [ "$(cat "/proc/$(cat "$1")/comm" 2>/dev/null)" = "$2" ] &&
-    grep -qs '^State:[[:space:]]*[^Z[:space:]]' "/proc/$(cat "$1")/status"
+  # Read once: a program that ends removes its file at any moment.
+  local pid
+  pid=$(cat "$1" 2>/dev/null) && [ "$(cat "/proc/$pid/comm" 2>/dev/null)" = "$2" ] &&
+    grep -qs '^State:[[:space:]]*[^Z[:space:]]' "/proc/$pid/status"
 }
 
 await_end() {
