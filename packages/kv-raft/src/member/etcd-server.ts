@@ -9,7 +9,7 @@ import type { Backend } from './backend.js';
 import { EtcdReads } from './etcd-reads.js';
 import { EtcdFailover, QuickFailover, pacesOf, silenceMsOf } from './failover.js';
 import type { FailoverRules } from './failover.js';
-import { ForwardedRequests } from './forwarded-requests.js';
+import { ForwardedChanges } from './forwarded-changes.js';
 import { FullDisk } from './full-disk.js';
 import { MemberBackend } from './member-backend.js';
 import { MemberChanges } from './member-changes.js';
@@ -55,7 +55,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   readonly #allReads: ReadonlySet<Reads>;
   readonly #failover: FailoverRules;
   readonly #changes: MemberChanges;
-  readonly #forwarded: ForwardedRequests;
+  readonly #forwardedChanges: ForwardedChanges;
   readonly #leaderReads: LeaderReads;
   readonly #leadership: Leadership;
   readonly #housekeeping: Housekeeping;
@@ -81,7 +81,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     const electionTimeoutMs = options.raft.electionTicks * options.tickMs;
     const timeoutMs = requestMsMax(electionTimeoutMs);
     const paces = pacesOf(options.failover, electionTimeoutMs);
-    const schedule = (): void => this.#schedule();
+    const schedule = this.#schedule;
     this.#options = { ...options, recovered: withoutContent(recovered) };
     this.clusterId = recovered.identity.clusterId;
     this.memberId = self;
@@ -143,8 +143,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     const etcdReads = options.failover === 'etcd' ? new EtcdReads(readOptions) : undefined;
     const v3Reads = etcdReads ?? reads;
     this.#allReads = new Set([reads, v3Reads]);
-    const leaderReads = new LeaderReads({ core, transport, reads: this.#allReads });
-    this.#leaderReads = leaderReads;
+    this.#leaderReads = new LeaderReads({ core, transport, reads: this.#allReads });
     const changes = new MemberChanges({
       self,
       core,
@@ -159,7 +158,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       gate,
       takeSequence: () => proposals.takeSequence(),
       schedule,
-      sendToLeader: (leader, request) => this.#forwarded.sendChange(leader, request),
+      sendToLeader: (leader, request) => this.#forwardedChanges.send(leader, request),
       connected: (id) => transport.connected(id),
       heldMs: (id) => this.#heldConnections.heldMs(id),
     });
@@ -179,30 +178,17 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     };
     this.#failover =
       etcdReads === undefined ? new QuickFailover(parts) : new EtcdFailover(parts, etcdReads);
-    const proposer = new Proposer({
+    this.#proposer = new Proposer({
       core,
       proposals,
       gate,
+      transport,
+      handsOn: asEtcd,
+      accepts: (data) => applier.accepts(data),
       isSaving: () => this.#host.isSaving,
       asksAgain: (sequence, wasHere) => this.#failover.asksAgain(sequence, wasHere),
-      forward: (leader) => this.#forwarded.sendProposals(leader),
-      handOn: asEtcd
-        ? (leader, commands) => transport.sendHost(leader, { kind: 'handOn', commands })
-        : undefined,
-      refuse: (asker, requestIds, reason) =>
-        transport.sendHost(asker, { kind: 'proposalRefused', requestIds, reason }),
     });
-    this.#proposer = proposer;
-    this.#forwarded = new ForwardedRequests({
-      transport,
-      proposals,
-      proposer,
-      leaderReads,
-      changes,
-      gate,
-      accepts: (data) => applier.accepts(data),
-      schedule,
-    });
+    this.#forwardedChanges = new ForwardedChanges({ transport, changes });
 
     // The loop around the core, and what keeps the disk in order.
     this.#housekeeping = new Housekeeping({
@@ -225,7 +211,8 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       ...this.#options,
       self,
       core,
-      transport: this.stats.through(transport),
+      transport,
+      stats: this.stats,
       applier,
       snapshotter: this.#snapshotter,
       listener: this,
@@ -411,8 +398,32 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.#host.step(message);
   }
 
+  /** A request of another member's client, or the leader's answer to one of this member's. */
   onHostMessage(from: NodeId, message: HostMessage): void {
-    this.#forwarded.onHostMessage(from, message);
+    switch (message.kind) {
+      case 'propose':
+      case 'handOn':
+        this.#proposer.take(from, message.commands, message.kind === 'handOn');
+        break;
+      case 'proposalRefused':
+        this.#proposer.refused(message.requestIds, message.reason);
+        break;
+      case 'proposeChange':
+        this.#forwardedChanges.take(from, message);
+        break;
+      case 'changeAnswer':
+        this.#forwardedChanges.answered(message);
+        break;
+      case 'readIndex':
+        this.#leaderReads.askedBy(from, message.round);
+        break;
+      case 'readIndexAnswer':
+        this.#leaderReads.confirmed(message.round, message.index);
+        break;
+      default:
+        message satisfies never;
+    }
+    this.#schedule();
   }
 
   onPart(from: NodeId): void {
@@ -468,11 +479,11 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
 
   // own affairs
 
-  #schedule(): void {
+  readonly #schedule = (): void => {
     // Whoever asks a member that has ended would wait for ever.
     if (this.#host.isClosed) this.#failAll();
     else this.#host.schedule();
-  }
+  };
 
   #failAll(): void {
     const parts = [this.#proposals, ...this.#allReads, this.#changes];

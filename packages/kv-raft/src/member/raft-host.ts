@@ -16,6 +16,7 @@ import type {
 } from '@corral/raft';
 import type { Applier } from './applier.js';
 import { entryBytes } from './limits.js';
+import type { RaftStats } from './raft-stats.js';
 import { SaveQueue } from './save-queue.js';
 import type { Snapshotter } from './snapshotter.js';
 import type { Storage } from '../disk/storage.js';
@@ -57,6 +58,7 @@ export type RaftHostOptions = {
   readonly core: HostedCore;
   readonly storage: Pick<Storage, 'save' | 'readSnapshot'>;
   readonly transport: Pick<Transport, 'send'>;
+  readonly stats: Pick<RaftStats, 'onSend'>;
   readonly applier: HostedState;
   readonly snapshotter: Pick<Snapshotter, 'installed' | 'maybeStart'>;
   readonly clock: Clock;
@@ -197,10 +199,10 @@ export class RaftHost {
 
   /** The order of the contract in raft's ready.ts. */
   #handle(ready: Ready): void {
-    const { transport, listener } = this.#options;
+    const { listener } = this.#options;
     listener.onNewEntries(ready.entries);
     if (ready.soft !== undefined) listener.onSoftState(ready.soft);
-    transport.send(ready.messages);
+    this.#send(ready.messages);
     this.#saves.add(ready);
     if (ready.snapshot !== undefined) this.#restore(ready.snapshot);
     const change = ready.committed.findLast(({ kind }) => kind === 'membership');
@@ -211,6 +213,11 @@ export class RaftHost {
     for (const read of ready.reads) listener.onRead(read.id, read.index);
     for (const read of ready.failedReads) listener.onReadFailed(read.id);
     if (ready.wake !== undefined) this.#setWake(ready.wake.afterMs, ready.wake.token);
+  }
+
+  #send(messages: readonly Message[]): void {
+    this.#options.stats.onSend(messages);
+    this.#options.transport.send(messages);
   }
 
   #apply(): void {
@@ -259,7 +266,7 @@ export class RaftHost {
       // What has gathered meanwhile is the next write.
       this.#saves.flush();
       this.#options.core.saved(number);
-      this.#options.transport.send(messages);
+      this.#send(messages);
     });
     this.schedule();
   }

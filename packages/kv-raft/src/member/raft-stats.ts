@@ -2,7 +2,6 @@
 // over the last 200 (as etcd's statsQueue), and how long each follower takes to answer an append.
 import type { Clock } from '@corral/kit';
 import type { Message } from '@corral/raft';
-import type { Transport } from '../peer/transport.js';
 import type { FollowerStats } from './backend.js';
 import type { MemberMetrics } from './member-metrics.js';
 
@@ -34,17 +33,7 @@ export class RaftStats {
     this.received = new RateWindow(clock);
   }
 
-  /** Sends by `transport`, and counts. */
-  through(transport: Pick<Transport, 'send'>): Pick<Transport, 'send'> {
-    return {
-      send: (messages) => {
-        this.#onSend(messages);
-        transport.send(messages);
-      },
-    };
-  }
-
-  #onSend(messages: readonly Message[]): void {
+  onSend(messages: readonly Message[]): void {
     for (const message of messages) {
       if (message.kind === 'heartbeat') this.#onHeartbeat(message.to);
       if (message.kind !== 'append') continue;

@@ -7,6 +7,7 @@ import { pendingBytesMax } from '../../src/member/limits.js';
 import { Proposals } from '../../src/member/proposals.js';
 import type { ProposalOutcome } from '../../src/member/backend.js';
 import { Proposer } from '../../src/member/proposer.js';
+import type { HostMessage } from '../../src/peer/transport.js';
 import { set, turns } from '../support/test-cluster.js';
 
 const limits = { timeoutMs: 7_000, resendMs: 2_000, pendingBytesMax: 1e9 };
@@ -16,11 +17,21 @@ const v3 = { kind: 'v3', type: 1, bytes: new Uint8Array(1) } as const;
 const command = (sequence: number, value = 'x'): Buffer =>
   encodeRequest({ session: 9, sequence, low: 1 }, set('k', value));
 
+function told(to: string, message: HostMessage): string {
+  if (message.kind === 'propose') return `${message.commands.length} to ${to}`;
+  if (message.kind === 'handOn') return `${message.commands.length} on to ${to}`;
+  if (message.kind !== 'proposalRefused') return message.kind;
+  return `${to}: not ${message.requestIds.join()}, ${message.reason}`;
+}
+
 class Setup {
   readonly lines: string[] = [];
   readonly proposals = new Proposals({ session: 5, clock: new ManualClock(), limits });
   isSaving = false;
   asksAgain = true;
+  isConnected = true;
+  servesV3 = true;
+  accepts = (_data: Uint8Array): boolean => true;
   closedTo: string | undefined;
   readonly core = {
     role: 'leader' as Role,
@@ -43,17 +54,22 @@ class Setup {
     this.proposer = new Proposer({
       core: this.core,
       proposals: this.proposals,
-      gate: { whyNot: () => this.closedTo },
+      gate: {
+        whyNot: () => this.closedTo,
+        serves: () => this.servesV3,
+        refusalOf: (id) => `${id} is old`,
+      },
+      transport: {
+        connected: () => this.isConnected,
+        sendHost: (to, message) => this.lines.push(told(to, message)),
+      },
+      handsOn,
+      accepts: (data) => this.accepts(data),
       isSaving: () => this.isSaving,
-      forward: (leader) => this.lines.push(`forward to ${leader}`),
       asksAgain: (sequence, wasHere) => {
         this.lines.push(`${sequence} was refused ${wasHere ? 'here' : 'there'}`);
         return this.asksAgain;
       },
-      refuse: (asker, ids, reason) => this.lines.push(`${asker}: not ${ids.join()}, ${reason}`),
-      handOn: handsOn
-        ? (leader, commands) => this.lines.push(`${commands.length} on to ${leader}`)
-        : undefined,
     });
   }
 
@@ -95,9 +111,60 @@ describe('commands', () => {
     const alone = setup.flush();
     setup.core.leader = 'b2';
 
-    expect([idle, alone, setup.flush()]).toEqual([[], [], ['forward to b2']]);
-    setup.proposals.takeQueued();
+    expect([idle, alone, setup.flush()]).toEqual([[], [], ['1 to b2']]);
     expect(setup.flush()).toEqual([]);
+  });
+
+  it('of another member are an error if one of them cannot be applied, and none is taken', () => {
+    const setup = new Setup();
+    setup.accepts = (data) => readRequestId(data).sequence === 7;
+
+    expect(() => setup.proposer.take('b2', [command(7), command(8)])).toThrow('not a command');
+    expect(setup.flush()).toEqual([]);
+  });
+});
+
+describe('what clients of a follower ask for', () => {
+  function following(): Setup {
+    const setup = new Setup();
+    Object.assign(setup.core, { role: 'follower', leader: 'b2' });
+    return setup;
+  }
+
+  it('waits here until the leader is connected', () => {
+    const setup = following();
+    setup.ask();
+    setup.isConnected = false;
+    const before = setup.flush();
+    setup.isConnected = true;
+
+    expect([before, setup.flush()]).toEqual([[], ['1 to b2']]);
+  });
+
+  it('goes in frames of a mebibyte, and a larger command in one of its own', () => {
+    const setup = following();
+    const half = 'x'.repeat(2 ** 19 - command(1, '').length);
+    for (const value of [half + half + half, half, half, half, `${half}x`, '']) {
+      setup.ask(set('k', value));
+    }
+
+    expect(setup.flush()).toEqual(['1 to b2', '2 to b2', '1 to b2', '2 to b2']);
+  });
+
+  it('is refused if it is of the v3 API, which the leader does not know; the rest goes', async () => {
+    const setup = following();
+    setup.servesV3 = false;
+    const outcomes = setup.ask(v3);
+    const alone = setup.flush();
+    setup.ask(v3);
+    setup.ask();
+    const withOther = setup.flush();
+    setup.servesV3 = true;
+    setup.ask(v3);
+    await turns(1);
+
+    expect(outcomes).toEqual([{ ok: false, failure: 'E_V3_MEMBERS', message: 'b2 is old' }]);
+    expect([alone, withOther, setup.flush()]).toEqual([[], ['1 to b2'], ['1 to b2']]);
   });
 });
 

@@ -26,33 +26,29 @@ const heartbeat: Message = { kind: 'heartbeat', ...envelope, commit: 0, readRoun
 function started(): {
   readonly clock: ManualClock;
   readonly stats: RaftStats;
-  readonly sent: Message[];
   readonly send: (message: Message) => void;
 } {
   const clock = new ManualClock();
   const stats = new RaftStats(clock);
-  const sent: Message[] = [];
-  const counted = stats.through({ send: (messages) => void sent.push(...messages) });
-  return { clock, stats, sent, send: (message) => counted.send([message]) };
+  return { clock, stats, send: (message) => stats.onSend([message]) };
 }
 
 it('a heartbeat is late when more than two intervals have passed since the last one', async () => {
   const clock = new ManualClock();
   const metrics = new MemberMetrics();
   const stats = new RaftStats(clock, { heartbeatMs: 100, metrics });
-  const { send } = stats.through({ send: () => undefined });
   const late: (string | undefined)[] = [];
   const look = (): void => void late.push(metrics.heartbeatsLate.render().at(-1)?.slice(-1));
   for (const ms of [5_000, 200, 201, 100]) {
     await clock.advance(ms);
-    send([heartbeat]);
+    stats.onSend([heartbeat]);
     look();
   }
 
   // What was before this member led again does not count.
   stats.reset();
   await clock.advance(5_000);
-  send([heartbeat]);
+  stats.onSend([heartbeat]);
   look();
 
   expect(late).toEqual(['0', '0', '1', '1', '1']);
@@ -63,14 +59,12 @@ describe('the traffic of a member', () => {
   const none = { recvPkgRate: 0, recvBandwidthRate: 0, sendPkgRate: 0, sendBandwidthRate: 0 };
 
   it('is counted in appends, each way on its own, with messages and bytes a second', async () => {
-    const { clock, stats, sent, send } = started();
-    const messages = [append(1), heartbeat, append()];
-    for (const message of messages) send(message);
+    const { clock, stats, send } = started();
+    for (const message of [append(1), heartbeat, append()]) send(message);
     for (const message of [append(1), heartbeat, reply(1)]) stats.onReceive(message);
     const atOnce = selfStatsView(who, stats);
     await clock.advance(4_000);
 
-    expect(sent).toEqual(messages);
     const counts = { sendAppendRequestCnt: 2, recvAppendRequestCnt: 1 };
     expect(atOnce).toEqual({ ...who, ...counts, ...none });
     expect(selfStatsView(who, stats)).toEqual({

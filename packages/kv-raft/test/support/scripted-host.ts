@@ -102,6 +102,7 @@ export class ScriptedHost {
         readSnapshot: (meta) => storage.readSnapshot(meta),
       },
       transport: { send: (messages) => messages.length > 0 && say(`send ${kinds(messages)}`) },
+      stats: { onSend: () => undefined },
       applier: state,
       snapshotter: {
         installed: (index, bytes) => say(`snapshot ${index} has ${bytes} bytes`),

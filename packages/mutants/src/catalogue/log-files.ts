@@ -148,8 +148,8 @@ export const logFiles: readonly Mutant[] = [
     rule: 'S10',
     does: 'sends what must wait for the disk together with what need not',
     file: 'kv-raft/src/member/raft-host.ts',
-    from: 'transport.send(ready.messages);',
-    to: 'transport.send([...ready.messages, ...ready.messagesAfterSave]);',
+    from: 'this.#send(ready.messages);',
+    to: 'this.#send([...ready.messages, ...ready.messagesAfterSave]);',
     violates: /durable before it is spoken/,
   },
   {

@@ -1,0 +1,58 @@
+// Membership changes between members: a follower hands its client's change to the leader, which answers if it refuses.
+// `MemberChanges` asks again for what gets lost.
+import type { NodeId } from '@corral/raft';
+import type { MemberRefusal } from './backend.js';
+import { changeKinds } from './change-rules.js';
+import type { ChangeRequest, MemberChanges } from './member-changes.js';
+import { RequestCodecError } from '../disk/request-codec.js';
+import type { HostMessage, Transport } from '../peer/transport.js';
+
+export type ForwardedChangesOptions = {
+  readonly transport: Pick<Transport, 'connected' | 'sendHost'>;
+  readonly changes: Pick<MemberChanges, 'take' | 'refused'>;
+};
+
+export class ForwardedChanges {
+  readonly #options: ForwardedChangesOptions;
+
+  constructor(options: ForwardedChangesOptions) {
+    this.#options = options;
+  }
+
+  /** False: the leader cannot be reached now. */
+  send(leader: NodeId, request: ChangeRequest): boolean {
+    const { transport } = this.#options;
+    if (!transport.connected(leader)) return false;
+    const change = Buffer.from(JSON.stringify(request));
+    const { sequence: requestId } = request;
+    transport.sendHost(leader, { kind: 'proposeChange', requestId, change });
+    return true;
+  }
+
+  take(from: NodeId, { requestId, change }: HostMessage & { kind: 'proposeChange' }): void {
+    const { changes, transport } = this.#options;
+    const request = readChangeRequest(JSON.parse(Buffer.from(change).toString('utf8')));
+    changes.take(request, (refusal) => {
+      const error = { code: refusal.kind, message: JSON.stringify(refusal) };
+      transport.sendHost(from, { kind: 'changeAnswer', requestId, error });
+    });
+  }
+
+  answered({ requestId, error }: HostMessage & { kind: 'changeAnswer' }): void {
+    if (error === undefined) return;
+    this.#options.changes.refused(requestId, JSON.parse(error.message) as MemberRefusal);
+  }
+}
+
+/** Throws on what another member of ours would not send. */
+function readChangeRequest(parsed: unknown): ChangeRequest {
+  const { kind, id, peerUrls, session, sequence } = (parsed ?? {}) as Partial<ChangeRequest>;
+  const isChange = kind !== undefined && changeKinds.includes(kind);
+  const isMember = typeof id === 'string' && /^[0-9a-f]{1,16}$/.test(id);
+  const hasUrls = Array.isArray(peerUrls) && peerUrls.every((url) => typeof url === 'string');
+  const hasIdentity = Number.isSafeInteger(session) && Number.isSafeInteger(sequence);
+  if (!isChange || !isMember || !hasUrls || !hasIdentity) {
+    throw new RequestCodecError('E_REQUEST_BYTES', 'not a change of membership');
+  }
+  return { kind, id, peerUrls, session: Number(session), sequence: Number(sequence) };
+}

@@ -1,0 +1,97 @@
+// A membership change on its way to the leader, and the leader's answer.
+import { describe, expect, it } from 'vitest';
+import type { MemberRefusal } from '../../src/member/backend.js';
+import { ForwardedChanges } from '../../src/member/forwarded-changes.js';
+import type { ChangeRequest } from '../../src/member/member-changes.js';
+import type { HostMessage } from '../../src/peer/transport.js';
+
+const change: ChangeRequest = {
+  kind: 'add',
+  id: 'd4',
+  peerUrls: ['http://d4:2380'],
+  session: 9,
+  sequence: 3,
+};
+const bytes = (value: unknown): Buffer => Buffer.from(JSON.stringify(value));
+
+class Setup {
+  readonly lines: string[] = [];
+  readonly sent: HostMessage[] = [];
+  connected = true;
+  refuse: (refusal: MemberRefusal) => void = () => undefined;
+  readonly forwarded = new ForwardedChanges({
+    transport: {
+      connected: () => this.connected,
+      sendHost: (_to, message) => this.sent.push(message),
+    },
+    changes: {
+      take: (request, answer) => {
+        this.lines.push(JSON.stringify(request));
+        this.refuse = answer;
+      },
+      refused: (id, refusal) => this.lines.push(`no change ${id}: ${refusal.kind}`),
+    },
+  });
+
+  take(value: unknown): void {
+    this.forwarded.take('b2', { kind: 'proposeChange', requestId: 3, change: bytes(value) });
+  }
+}
+
+describe('a change at a follower', () => {
+  it('waits until the leader is connected', () => {
+    const setup = new Setup();
+    setup.connected = false;
+    const early = setup.forwarded.send('b2', change);
+    setup.connected = true;
+
+    expect([early, setup.forwarded.send('b2', change)]).toEqual([false, true]);
+    expect(setup.sent).toEqual([{ kind: 'proposeChange', requestId: 3, change: bytes(change) }]);
+  });
+
+  it('is refused by an answer with an error, and by no other', () => {
+    const { forwarded, lines } = new Setup();
+    const error = { code: 'x', message: '{"kind":"not-found"}' };
+    forwarded.answered({ kind: 'changeAnswer', requestId: 2, error: undefined });
+    forwarded.answered({ kind: 'changeAnswer', requestId: 3, error });
+
+    expect(lines).toEqual(['no change 3: not-found']);
+  });
+});
+
+describe('a change at the leader', () => {
+  it('is taken without the fields that this version does not know', () => {
+    const setup = new Setup();
+    setup.take({ ...change, more: 1 });
+
+    expect(setup.lines).toEqual([JSON.stringify(change)]);
+  });
+
+  it('is answered when it is refused', () => {
+    const setup = new Setup();
+    setup.take(change);
+    setup.refuse({ kind: 'id-exists' });
+
+    const error = { code: 'id-exists', message: '{"kind":"id-exists"}' };
+    expect(setup.sent).toEqual([{ kind: 'changeAnswer', requestId: 3, error }]);
+  });
+
+  it.each([
+    null,
+    {},
+    { ...change, kind: 'burn' },
+    { ...change, kind: undefined },
+    { ...change, id: 'no id' },
+    { ...change, id: 7 },
+    { ...change, id: '0123456789abcdef0' },
+    { ...change, peerUrls: 'http://d4:2380' },
+    { ...change, peerUrls: ['http://d4:2380', 4] },
+    { ...change, session: 'x' },
+    { ...change, sequence: 0.5 },
+  ])('is an error if no member would send it: %o', (value) => {
+    const setup = new Setup();
+
+    expect(() => setup.take(value)).toThrow('not a change of membership');
+    expect(setup.lines).toEqual([]);
+  });
+});
