@@ -112,7 +112,7 @@ export class MemberBackend implements Backend {
   }
 
   async write(command: Command): Promise<WriteOutcome> {
-    const outcome = await this.#propose(command);
+    const outcome = await this.#queue(command);
     if (!outcome.ok) return outcome;
     // What the machine of v2 gives.
     const result = outcome.answer as CommandResult | undefined;
@@ -120,7 +120,7 @@ export class MemberBackend implements Backend {
   }
 
   writeV3({ type, bytes }: V3Command): Promise<ProposalOutcome> {
-    return this.#propose({ kind: 'v3', type, bytes });
+    return this.#queue({ kind: 'v3', type, bytes });
   }
 
   readBarrier(): Promise<ReadOutcome> {
@@ -220,7 +220,7 @@ export class MemberBackend implements Backend {
     return this.#parts.changes.ask({ kind, id, peerUrls: [...peerUrls].sort() });
   }
 
-  #propose(request: Request): Promise<ProposalOutcome> {
+  #queue(request: Request): Promise<ProposalOutcome> {
     if (this.#parts.diskFull()) return Promise.resolve({ ok: false, failure: 'E_DISK_FULL' });
     const asked = this.#parts.proposals.add(request);
     this.#parts.schedule();

@@ -82,7 +82,7 @@ export class V3Member {
     const command = { type, bytes };
     const { enabled } = this.machine.auth;
     const sent = enabled ? asked(this.callers.askerOf(caller), command) : command;
-    return this.answer((await this.#propose(sent)) as Result<Response, Cause>);
+    return this.answer((await this.#replicate(sent)) as Result<Response, Cause>);
   }
 
   /** Proposes what only root may do. It names its sender even where this member knows no users yet. */
@@ -94,7 +94,7 @@ export class V3Member {
 
   /** Proposes a command of the member itself. */
   async propose<Response>(type: number, bytes: Uint8Array): Promise<Response> {
-    const result = (await this.#propose({ type, bytes })) as Result<Response, Cause>;
+    const result = (await this.#replicate({ type, bytes })) as Result<Response, Cause>;
     if (!result.ok) throw refusal(result.error);
     return result.response;
   }
@@ -122,7 +122,7 @@ export class V3Member {
     return this.#clock.sleep(0);
   }
 
-  async #propose({ type, bytes }: V3Command): Promise<unknown> {
+  async #replicate({ type, bytes }: V3Command): Promise<unknown> {
     // Bytes that are proposed again have to outlive the call that brought them.
     const kept = Buffer.from(bytes);
     let outcome = await this.backend.writeV3({ type, bytes: kept });
