@@ -9,6 +9,7 @@ import { measureComponents } from './components.js';
 import { dearer, describeCost } from './gate.js';
 import { listFiles } from './inside/files.js';
 import { explainSlowest } from './inside/slowest.js';
+import { showTrace } from './inside/trace.js';
 import { readOptions, usage, usageError } from './options.js';
 import type { BenchOptions } from './options.js';
 import { buildCommit, nameOf } from './other-tree.js';
@@ -124,7 +125,7 @@ async function main(options: BenchOptions): Promise<number> {
     ['etcd', 'etcd-server'],
   ] as const) {
     if (program === 'etcd' && (options.against !== undefined || options.kind !== 'rows')) continue;
-    if (isInstalled(program)) continue;
+    if (options.kind === 'trace' || isInstalled(program)) continue;
     stderr.write(`${program} is not on this machine: apt-get install ${from}\n`);
     return missingProgram;
   }
@@ -150,8 +151,8 @@ async function main(options: BenchOptions): Promise<number> {
     });
   }
   try {
-    if (options.kind === 'files' || options.kind === 'slowest') {
-      const look = options.kind === 'files' ? listFiles : explainSlowest;
+    if (options.kind === 'files' || options.kind === 'trace' || options.kind === 'slowest') {
+      const look = { files: listFiles, trace: showTrace, slowest: explainSlowest }[options.kind];
       stdout.write(await look(put, folder, options.rounds * options.seconds));
       return 0;
     }

@@ -5,7 +5,7 @@ import type { Row } from './row.js';
 import { rows } from './rows.js';
 
 export type BenchOptions = {
-  readonly kind: 'rows' | 'components' | 'slowest' | 'files';
+  readonly kind: 'rows' | 'components' | 'slowest' | 'trace' | 'files';
   readonly rows: readonly Row[];
   readonly rounds: number;
   readonly seconds: number;
@@ -33,7 +33,8 @@ ${rows.map(({ id, what, long }) => `  ${id.padEnd(12)} ${what}${long === true ? 
   --against COMMIT    beside our own store of that commit, instead of etcd
   --tolerance PERCENT fail when a request needs so much more CPU time than theirs, twice measured
   --slowest           for v3-put alone: where the slowest hundredth waits in Corral's members, and why
-  --files             for v3-put alone: the files and functions that a Put touches
+  --trace             for v3-put alone: the calls that carry a Put from socket to socket, with file and line
+  --files             for v3-put alone: all files and functions that run for a Put
   -o json             one object on stdout instead of a table
   --write FOLDER      writes results.json, results.md and results.svg there; rows that are not
                       played stay as they are
@@ -49,6 +50,7 @@ export function readOptions(words: readonly string[]): BenchOptions | 'help' {
     options: {
       all: { type: 'boolean', default: false },
       slowest: { type: 'boolean', default: false },
+      trace: { type: 'boolean', default: false },
       files: { type: 'boolean', default: false },
       rounds: { type: 'string', default: '7' },
       seconds: { type: 'string', default: '3' },
@@ -65,9 +67,9 @@ export function readOptions(words: readonly string[]): BenchOptions | 'help' {
   if (output !== 'table' && output !== 'json') throw new Error(`-o ${output}: it is table or json`);
   const parts = positionals.includes('components');
   if (parts && positionals.length > 1) throw new Error('components: it is measured alone');
-  const looks = (['slowest', 'files'] as const).filter((name) => values[name]);
+  const looks = (['slowest', 'trace', 'files'] as const).filter((name) => values[name]);
   const [look] = looks;
-  if (looks.length > 1) throw new Error('--slowest and --files: it is one or the other');
+  if (looks.length > 1) throw new Error(`--${look} and --${looks[1]}: it is one or the other`);
   if (look !== undefined && positionals.join() !== 'v3-put') {
     throw new Error(`--${look}: it is for the row v3-put alone`);
   }

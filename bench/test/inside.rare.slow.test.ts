@@ -1,5 +1,6 @@
 // Probes know the store by the names of its files and methods: these have to be true.
 import { execFileSync, spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
 
@@ -15,6 +16,26 @@ beforeAll(() => {
   const compiler = join(repository, 'node_modules/typescript/bin/tsc');
   const project = join(repository, 'bench/tsconfig.build.json');
   execFileSync(process.execPath, [compiler, '-b', project], { stdio: 'inherit' });
+}, 120_000);
+
+it('--trace leads from socket to socket, through the files of the page of one write', () => {
+  const page = readFileSync(join(repository, 'packages/kv-raft/src/README.md'), 'utf8');
+
+  const text = bench('--trace');
+
+  const files = new Set(text.match(/(?<= packages\/)[^:\s]+/g));
+  const unnamed = [...files].filter(
+    (file) => !page.includes(` ${file.replace('kv-raft/src/', '')} `),
+  );
+  expect(text).toMatch(/^at the follower:\n.* packages\/grpc\/src\/serve\.ts:\d+\n/);
+  expect(text).toMatch(/^ +fs\.write$[^]*Chunk\.replace[^]*Sender\.answer/m);
+  expect(unnamed).toEqual([]);
+  const [, line] = /kv-calls\.ts:(\d+)/.exec(text) ?? [];
+  const source = readFileSync(
+    join(repository, 'packages/kv-raft/src/api/v3/calls/kv-calls.ts'),
+    'utf8',
+  );
+  expect(source.split('\n')[Number(line) - 1]).toContain('member.write<PutResponse>');
 }, 120_000);
 
 it.runIf(hasLoad)(

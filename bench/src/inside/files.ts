@@ -2,12 +2,11 @@
 // of its functions has run at least once for each call, in any member: ticks and heartbeats do not.
 import { readFileSync } from 'node:fs';
 import type { Profiler } from 'node:inspector';
-import { join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { callTimes } from '../h2load.js';
 import type { Call } from '../h2load.js';
 import { rounded, sum } from '../numbers.js';
-import { askProbes, packagesFolder, startProbed } from './probed-trio.js';
+import { askProbes, packagesFolder, sourceOf, startProbed } from './probed-trio.js';
 
 type Coverage = readonly Profiler.ScriptCoverage[];
 
@@ -35,9 +34,8 @@ export async function listFiles(call: Call, folder: string): Promise<string> {
 export function touchedFiles(scripts: Coverage, least: number): Map<string, Set<string>> {
   const touched = new Map<string, Set<string>>();
   for (const { url, functions } of scripts) {
-    const built = url.startsWith('file:') ? relative(packagesFolder, fileURLToPath(url)) : '';
-    if (!/^[\w-]+\/dist\//.test(built)) continue;
-    const file = built.replace('/dist/', '/src/').replace(/js$/, 'ts');
+    const file = sourceOf(url);
+    if (file === undefined) continue;
     for (const { functionName, ranges } of functions) {
       if ((ranges[0]?.count ?? 0) < least) continue;
       touched.set(file, (touched.get(file) ?? new Set<string>()).add(functionName || '(no name)'));

@@ -1,7 +1,8 @@
 // Three members with a probe inside: a module that Node loads before the store. The store has no line for it, so
 // it costs nothing where it is not loaded. SIGUSR2 asks a probe for what it has seen since it was last asked.
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
 import { until } from '../http.js';
 import { Trio } from '../trio.js';
@@ -36,6 +37,13 @@ export function askProbes<Seen>({ members }: Trio, folder: string): Promise<Seen
       return seen;
     }),
   );
+}
+
+/** The source below packages/ of a script that a member runs; undefined for Node's own, and for probes. */
+export function sourceOf(url: string): string | undefined {
+  const built = url.startsWith('file:') ? relative(packagesFolder, fileURLToPath(url)) : '';
+  if (!/^[\w-]+\/dist\//.test(built)) return undefined;
+  return built.replace('/dist/', '/src/').replace(/js$/, 'ts');
 }
 
 /** For a probe, with its `import.meta.url`. */

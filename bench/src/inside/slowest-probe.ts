@@ -1,11 +1,10 @@
 // Inside a member: notes when requests pass the methods on their way, and when the thread could not work.
 import { openSync, readSync } from 'node:fs';
-import { join } from 'node:path';
 import { PerformanceObserver } from 'node:perf_hooks';
-import { pathToFileURL } from 'node:url';
 import type { Entry, RaftNode, Ready } from '@corral/raft';
+import { around, load } from './around.js';
 import { connectionHeader, markKind, markLength } from './marks.js';
-import { answerWith, packagesFolder } from './probed-trio.js';
+import { answerWith } from './probed-trio.js';
 
 type RequestId = { readonly session: number; readonly sequence: number };
 type GrpcCall = { readonly id: number; readonly metadata: Map<string, string> };
@@ -48,27 +47,6 @@ function mark(kind: number, first?: number, second?: number, third?: number): vo
 function readNoCoreMs(): number {
   const length = readSync(account, accountText, 0, accountText.length, 0);
   return Number(accountText.toString('latin1', 0, length).split(' ')[1]) / 1e6;
-}
-
-async function load<Module>(file: string): Promise<Module> {
-  return (await import(pathToFileURL(join(packagesFolder, file)).href)) as Module;
-}
-
-/** Puts `instead` in the place of a method, which it calls by `run`. */
-async function around<Result>(
-  file: string,
-  name: `${string}.${string}`,
-  instead: (run: () => Result, words: never, self: never) => Result,
-): Promise<void> {
-  type Method = (this: never, ...words: unknown[]) => Result;
-  const [owner = '', method = ''] = name.split('.');
-  const module = await load<Record<string, { prototype: Record<string, Method> }>>(file);
-  const prototype = module[owner]?.prototype;
-  const original = prototype?.[method];
-  if (prototype === undefined || original === undefined) throw new Error(`${file} has no ${name}`);
-  prototype[method] = function (...words) {
-    return instead(() => original.apply(this, words), words as never, this);
-  };
 }
 
 const { readRequestId } = await load<{ readRequestId: (data: Uint8Array) => RequestId }>(

@@ -1,6 +1,6 @@
 // The page that follows a write names functions, each with its file. Links would lead nowhere in the package,
 // which has no sources.
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
@@ -8,8 +8,8 @@ const folder = join(import.meta.dirname, '../src');
 const [page = ''] = readFileSync(join(folder, 'README.md'), 'utf8').split('\n## ');
 
 /** Those of other packages begin with the name of theirs. */
-function sourceOf(file: string): string {
-  return readFileSync(join(folder, file.includes('/src/') ? '../..' : '.', file), 'utf8');
+function pathOf(file: string): string {
+  return join(folder, file.includes('/src/') ? '../..' : '.', file);
 }
 
 /** `name` is a function or a class of the file, or a method of one of them behind a dot. */
@@ -31,16 +31,21 @@ it('a call of a function does not count as its declaration', () => {
 });
 
 it('each function on the page is in the file that stands behind it', () => {
-  const links = [...page.matchAll(/`([^`]+)`\s+\(`([^`]+)`\)/g)];
+  const blocks = [...page.matchAll(/^```text\n([^]*?)^```$/gm)];
+  const rows = blocks.flatMap(([, block = '']) => block.split('\n').filter((row) => row !== ''));
 
-  const untrue = links
-    .filter(([, name = '', file = '']) => !declares(sourceOf(file), name))
-    .map(([link]) => link);
+  const untrue = rows.filter((row) => {
+    const [name = '', file = ''] = row.replace(' *', '').split(/ +/);
+    return !declares(readFileSync(pathOf(file), 'utf8'), name);
+  });
 
-  expect(links.length).toBeGreaterThan(0);
+  expect(rows.length).toBeGreaterThan(0);
   expect(untrue).toEqual([]);
 });
 
-it('the page names no method without its file', () => {
-  expect(page.match(/`\w+\.#?\w+`(?!\s+\(`|\))/g)).toBeNull();
+it('each file that the page names is there', () => {
+  const files = page.match(/[\w/-]+\/[\w-]+\.(ts|md)\b(?!\))/g) ?? [];
+
+  expect(files).toContain('member/failover.ts');
+  expect(files.filter((file) => !existsSync(pathOf(file)))).toEqual([]);
 });

@@ -1,0 +1,63 @@
+// Inside a member: the call stacks by which a write comes to each place where it waits, is kept or leaves the process.
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { around } from './around.js';
+import { answerWith } from './probed-trio.js';
+import type { Frame, Stack } from './trace.js';
+
+const stops = [
+  ['kv-raft/dist/member/proposals.js', 'Proposals.add'],
+  ['kv-raft/dist/peer/link.js', 'Link.send'],
+  ['kv-raft/dist/member/proposer.js', 'Proposer.take'],
+  ['raft/dist/log.js', 'Log.push'],
+  ['kv-raft/dist/member/save-queue.js', 'SaveQueue.add'],
+  ['kv-raft/dist/disk/wal.js', 'Wal.save'],
+  ['raft/dist/core.js', 'Core.advanceCommit'],
+  ['mvcc/dist/keyspace/revision-log.js', 'RevisionLog.push'],
+  ['mvcc/dist/keyspace/chunk.js', 'Chunk.replace'],
+  ['kv-raft/dist/member/proposals.js', 'Proposals.settle'],
+  ['kv-raft/dist/api/v3/message-encoder.js', 'MessageEncoder.encode'],
+  ['grpc/dist/sender.js', 'Sender.answer'],
+] as const;
+
+const seen: Stack[] = [];
+
+function note(stop: Stack['stop']): void {
+  seen.push({ at: process.hrtime.bigint(), frames: callers(), stop });
+}
+
+/** The outermost first, without those that only await the result. */
+function callers(): Frame[] {
+  // Node's own code counts on stacks of text.
+  const before = Object.getOwnPropertyDescriptors(Error);
+  Error.stackTraceLimit = Infinity;
+  Error.prepareStackTrace = (_error, sites) => sites;
+  const sites = new Error().stack as unknown as NodeJS.CallSite[];
+  Reflect.deleteProperty(Error, 'prepareStackTrace');
+  Object.defineProperties(Error, before);
+  return sites
+    .filter((site) => !site.isAsync())
+    .map((site) => ({
+      url: site.getFileName() ?? '',
+      line: site.getLineNumber() ?? 0,
+      column: site.getColumnNumber() ?? 0,
+      owner: site.getTypeName() ?? '',
+      name: site.getFunctionName() ?? '',
+    }))
+    .reverse();
+}
+
+for (const [file, name] of stops) {
+  await around(file, name, (run) => {
+    note({ file, name });
+    return run();
+  });
+}
+const { write } = fs;
+fs.write = ((...words: Parameters<typeof write>) => {
+  note({ file: undefined, name: 'fs.write' });
+  write(...words);
+}) as typeof write;
+syncBuiltinESMExports();
+
+answerWith(import.meta.url, () => seen.splice(0));

@@ -1,0 +1,149 @@
+// The calls that carry one write through real members, each with the line at which it hands the write on.
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { connect } from 'node:http2';
+import { SourceMap } from 'node:module';
+import type { SourceMapPayload } from 'node:module';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { setTimeout as pause } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { framed } from '../grpc.js';
+import type { Call } from '../h2load.js';
+import { askProbes, packagesFolder, sourceOf, startProbed } from './probed-trio.js';
+
+/** A function that is running, and the place in its compiled file at which it calls the next. */
+export type Frame = {
+  readonly url: string;
+  readonly line: number;
+  readonly column: number;
+  readonly owner: string;
+  readonly name: string;
+};
+
+export type Stack = {
+  /** On the clock that all processes of the machine share. */
+  readonly at: bigint;
+  readonly frames: readonly Frame[];
+  /** Without a file it is a function of Node. */
+  readonly stop: { readonly file: string | undefined; readonly name: string };
+};
+
+/** `file` is a source below packages/. */
+type Step = { readonly name: string; readonly file: string | undefined; readonly line?: number };
+export type Chain = { readonly member: string; readonly steps: readonly Step[] };
+type Span = { readonly from: bigint; readonly to: bigint };
+
+const calls = 20;
+/** The members finish one write before the next comes. */
+const pauseMs = 30;
+
+/** A page of text. */
+export async function showTrace(call: Call, folder: string): Promise<string> {
+  await using trio = await startProbed(new URL('./trace-probe.js', import.meta.url), folder);
+  const leader = await trio.leader();
+  const asked = trio.members.find((member) => member !== leader);
+  const spans = await callInTurn(asked?.client ?? '', call);
+  const seen = await askProbes<Stack[]>(trio, folder);
+  const stacks = trio.members
+    .flatMap((one, at) => {
+      const member = one === leader ? 'leader' : one === asked ? 'follower' : 'other follower';
+      return (seen[at] ?? []).map((stack) => ({ ...stack, member }));
+    })
+    // The pings of idle links.
+    .filter((stack) => !isOf(stack, '#onTimer'))
+    .sort((one, other) => Number(one.at - other.at));
+  // The first call opens the connection and makes the key.
+  const writes = spans
+    .slice(1)
+    .map(({ from, to }) => stacks.filter(({ at }) => at >= from && at <= to))
+    .sort((one, other) => one.length - other.length);
+  // On a busy machine each may meet a tick, which is then shown with it.
+  const calm = writes.filter((all) => !all.some((stack) => isOf(stack, '#onTick')));
+  const shown = calm[Math.floor(calm.length / 2)] ?? writes[0] ?? [];
+  return drawTrace(
+    shown
+      .filter(({ member }) => member !== 'other follower')
+      .map((stack) => ({ member: stack.member, steps: stepsOf(stack) })),
+  );
+}
+
+function isOf({ frames }: Stack, method: string): boolean {
+  return frames.some(({ name }) => name === method);
+}
+
+async function callInTurn(url: string, { path, message }: Call): Promise<Span[]> {
+  const session = connect(url);
+  const head = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' };
+  const spans: Span[] = [];
+  try {
+    await once(session, 'connect');
+    while (spans.length < calls) {
+      const from = process.hrtime.bigint();
+      const answer = await buffer(session.request(head).end(framed(message)));
+      if (answer.length === 0) throw new Error(`${url} has refused ${path}`);
+      spans.push({ from, to: process.hrtime.bigint() });
+      await pause(pauseMs);
+    }
+    return spans;
+  } finally {
+    session.destroy();
+  }
+}
+
+/** A line has the functions of one file. A chain goes on from where it leaves the one before it. */
+export function drawTrace(chains: readonly Chain[]): string {
+  const lines: string[] = [];
+  const shown = new Set<string>();
+  let member = '';
+  let before: readonly string[] = [];
+  for (const chain of chains) {
+    if (chain.member !== member) {
+      lines.push(`at the ${chain.member}:`);
+      before = [];
+    }
+    member = chain.member;
+    const all = linesOf(chain.steps);
+    const isKnown = shown.has(all.join());
+    shown.add(all.join());
+    const parted = all.findIndex((line, at) => line !== before[at]);
+    lines.push(...(isKnown ? [` ${chain.steps.at(-1)?.name}, as above`] : all.slice(parted)));
+    before = isKnown ? [] : all;
+  }
+  const files = new Set(chains.flatMap(({ steps }) => steps.flatMap(({ file }) => file ?? [])));
+  return [...lines, `These calls are in ${files.size} files.\n`].join('\n');
+}
+
+function linesOf(steps: readonly Step[]): string[] {
+  const lines: string[] = [];
+  let names: string[] = [];
+  for (const [at, { name, file, line }] of steps.entries()) {
+    const [owner] = name.split('.');
+    const isOfSame = names.some((known) => known.startsWith(`${owner}.`));
+    if (name !== '') names.push(isOfSame ? name.slice(name.indexOf('.') + 1) : name);
+    if (at + 1 < steps.length && steps[at + 1]?.file === file) continue;
+    const place =
+      file === undefined ? '' : `packages/${file}${line === undefined ? '' : `:${line}`}`;
+    const text = `${' '.repeat(lines.length + 1)}${names.join(' > ') || '(a callback)'}`;
+    lines.push(`${text.padEnd(60)} ${place}`.trimEnd());
+    names = [];
+  }
+  return lines;
+}
+
+function stepsOf({ frames, stop }: Stack): Step[] {
+  const steps = frames.flatMap(({ url, line, column, owner, name }) => {
+    const file = sourceOf(url);
+    if (file === undefined) return [];
+    const map = JSON.parse(readFileSync(new URL(`${url}.map`), 'utf8')) as SourceMapPayload;
+    const found = new SourceMap(map).findEntry(line - 1, column - 1);
+    const isMethod = !['', 'Object', 'Module'].includes(owner);
+    return {
+      name: isMethod && name !== '' ? `${owner}.${name}` : name,
+      file,
+      line: 'originalLine' in found ? found.originalLine + 1 : 0,
+    };
+  });
+  const file = stop.file && sourceOf(pathToFileURL(join(packagesFolder, stop.file)).href);
+  return [...steps, { name: stop.name, file }];
+}

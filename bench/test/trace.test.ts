@@ -1,0 +1,35 @@
+// The drawing of the calls that carry a write.
+import { expect, it } from 'vitest';
+import { drawTrace } from '../src/inside/trace.js';
+
+const turn = [
+  { name: '', file: 'host.ts', line: 1 },
+  { name: 'Host.turn', file: 'host.ts', line: 2 },
+  { name: 'Host.handle', file: 'host.ts', line: 3 },
+];
+const save = [
+  ...turn,
+  { name: 'Log.save', file: 'log.ts', line: 7 },
+  { name: 'fs.write', file: undefined },
+];
+const send = [...turn, { name: 'Link.send', file: 'link.ts' }];
+
+it('has a line for each file of a chain, and repeats nothing that it has shown', () => {
+  const text = drawTrace([
+    { member: 'leader', steps: save },
+    { member: 'leader', steps: send },
+    { member: 'follower', steps: save },
+  ]);
+
+  expect(text.replace(/(?<=\S) {2,}/g, ' in ').split('\n')).toEqual([
+    'at the leader:',
+    ' Host.turn > handle in packages/host.ts:3',
+    '  Log.save in packages/log.ts:7',
+    '   fs.write',
+    '  Link.send in packages/link.ts',
+    'at the follower:',
+    ' fs.write, as above',
+    'These calls are in 3 files.',
+    '',
+  ]);
+});
