@@ -115,6 +115,16 @@ describe('similar requests', () => {
     expect(findings.map(({ outcome }) => outcome.failure)).toEqual([c]);
   });
 
+  it('wait until the findings are mended, and the report says so', async () => {
+    const command: Command = ({ failure }) => (failure === a ? 1 : 0);
+
+    const found = await searchWith(command, { cases: [a], similar: [b, c] });
+
+    expect(renderFindings(found, ['true'])).toContain(
+      '- not tried: 2 failures like these; they come when no finding is left to mend\n',
+    );
+  });
+
   it('are counted and named where no time is left', async () => {
     const command: Command = ({ failure }) => (failure === b ? 'cut' : 0);
 

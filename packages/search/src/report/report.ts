@@ -23,6 +23,7 @@ export function renderFindings(
   const { findings, survived, unclear, missed, untried, similar } = found;
   const fresh = findings.filter(({ isAccepted }) => !isAccepted);
   const accepted = findings.length - fresh.length;
+  const notTried = `not tried: ${counted(similar.length, 'failure')} like these`;
   return [
     `${judge(found).said}\n`,
     ...(fresh.length > unlistedMost ? ['\n', ...fresh.map(lineOfFinding)] : []),
@@ -38,10 +39,9 @@ export function renderFindings(
     ...requestsOf(found.ofTest).map((request) => `    ${request}\n`),
     ...(accepted === 0 ? [] : [`- accepted: ${accepted}\n`]),
     ...listOf(`no time for ${counted(untried.length, 'failure')}, --time gives more`, untried),
-    // They are tried when nothing is to mend.
     ...(fresh.length > 0 && similar.length > 0
-      ? [`- not tried: ${counted(similar.length, 'failure')} like these\n`]
-      : listOf(`not tried: ${counted(similar.length, 'failure')} like these`, similar)),
+      ? [`- ${notTried}; they come when no finding is left to mend\n`]
+      : listOf(notTried, similar)),
   ].join('');
 }
 
