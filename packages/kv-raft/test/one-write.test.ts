@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 const folder = join(import.meta.dirname, '../src');
-const [page = ''] = readFileSync(join(folder, 'README.md'), 'utf8').split('\n## ');
+const page = readFileSync(join(folder, 'README.md'), 'utf8');
 
 /** Those of other packages begin with the name of theirs. */
 function pathOf(file: string): string {
