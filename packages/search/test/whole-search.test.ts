@@ -121,7 +121,7 @@ describe('similar requests', () => {
     const found = await searchWith(command, { cases: [a], similar: [b, c] });
 
     expect(renderFindings(found, ['true'])).toContain(
-      '- not tried: 2 failures like these; they come when no finding is left to mend\n',
+      '- not tried: 2 failures like these; they get the time that is left when nothing is to mend\n',
     );
   });
 

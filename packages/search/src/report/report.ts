@@ -40,7 +40,7 @@ export function renderFindings(
     ...(accepted === 0 ? [] : [`- accepted: ${accepted}\n`]),
     ...listOf(`no time for ${counted(untried.length, 'failure')}, --time gives more`, untried),
     ...(fresh.length > 0 && similar.length > 0
-      ? [`- ${notTried}; they come when no finding is left to mend\n`]
+      ? [`- ${notTried}; they get the time that is left when nothing is to mend\n`]
       : listOf(notTried, similar)),
   ].join('');
 }
