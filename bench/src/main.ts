@@ -118,14 +118,17 @@ function withoutGoal({ what, unit, values }: Figure): Figure {
   return { what, unit, values };
 }
 
+/** Programs, each with its package in Debian. */
+function neededBy({ kind, against }: BenchOptions): (readonly [string, string])[] {
+  if (kind === 'trace') return [];
+  const etcd = kind === 'rows' && against === undefined ? [['etcd', 'etcd-server'] as const] : [];
+  return [['wrk', 'wrk'], ['h2load', 'nghttp2-client'], ...etcd];
+}
+
 async function main(options: BenchOptions): Promise<number> {
-  for (const [program, from] of [
-    ['wrk', 'wrk'],
-    ['h2load', 'nghttp2-client'],
-    ['etcd', 'etcd-server'],
-  ] as const) {
-    if (program === 'etcd' && (options.against !== undefined || options.kind !== 'rows')) continue;
-    if (options.kind === 'trace' || isInstalled(program)) continue;
+  const missing = neededBy(options).find(([program]) => !isInstalled(program));
+  if (missing !== undefined) {
+    const [program, from] = missing;
     stderr.write(`${program} is not on this machine: apt-get install ${from}\n`);
     return missingProgram;
   }

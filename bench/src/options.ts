@@ -33,7 +33,7 @@ ${rows.map(({ id, what, long }) => `  ${id.padEnd(12)} ${what}${long === true ? 
   --against COMMIT    beside our own store of that commit, instead of etcd
   --tolerance PERCENT fail when a request needs so much more CPU time than theirs, twice measured
   --slowest           for v3-put alone: where the slowest hundredth waits in Corral's members, and why
-  --trace             for v3-put alone: the calls that carry a Put from socket to socket, with file and line
+  --trace             for v3-put alone: the call stacks of one Put from socket to socket
   --files             for v3-put alone: all files and functions that run for a Put
   -o json             one object on stdout instead of a table
   --write FOLDER      writes results.json, results.md and results.svg there; rows that are not

@@ -1,4 +1,4 @@
-// Inside a member: the call stacks by which a write comes to each place where it waits, is kept or leaves the process.
+// Inside a member: the call stacks by which a write comes to chosen places: its queues, the sockets, the log and the store.
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { around } from './around.js';

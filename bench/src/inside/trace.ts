@@ -1,4 +1,4 @@
-// The calls that carry one write through real members, each with the line at which it hands the write on.
+// The calls that carry one write through real members, with the line at which each file hands the write on.
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:http2';
@@ -35,7 +35,7 @@ export type Chain = { readonly member: string; readonly steps: readonly Step[] }
 type Span = { readonly from: bigint; readonly to: bigint };
 
 const calls = 20;
-/** The members finish one write before the next comes. */
+/** Time for the members to finish one write before the next comes. */
 const pauseMs = 30;
 
 /** A page of text. */
@@ -57,6 +57,8 @@ export async function showTrace(call: Call, folder: string): Promise<string> {
   const writes = spans
     .slice(1)
     .map(({ from, to }) => stacks.filter(({ at }) => at >= from && at <= to))
+    // The rest of the write before it.
+    .map((all) => all.slice(all.findIndex(({ stop }) => stop.name === 'Proposals.add')))
     .sort((one, other) => one.length - other.length);
   // On a busy machine each may meet a tick, which is then shown with it.
   const calm = writes.filter((all) => !all.some((stack) => isOf(stack, '#onTick')));
