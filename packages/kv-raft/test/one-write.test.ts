@@ -43,6 +43,13 @@ it('each function on the page is in the file that stands behind it', () => {
   expect(untrue).toEqual([]);
 });
 
+it('a method that the page mentions has a row of its own', () => {
+  const mentioned = page.match(/(?<!^)\b[A-Z]\w+\.#?[a-z]\w+\b(?<!\.md)/gm) ?? [];
+
+  expect(mentioned).toContain('Proposer.flush');
+  expect(mentioned.filter((name) => !page.includes(`\n${name} `))).toEqual([]);
+});
+
 it('each file that the page names is there', () => {
   const files = page.match(/[\w/-]+\/[\w-]+\.(ts|md)\b(?!\))/g) ?? [];
 
