@@ -106,15 +106,17 @@ export class Proposer {
     this.#arrivedBytes = 0;
     for (const one of arrived) {
       const { commands } = one;
-      if (isPassed && leader !== undefined)
+      if (isPassed && leader !== undefined) {
         transport.sendHost(leader, { kind: 'handOn', commands });
-      else this.#append(commands, one);
+      } else {
+        this.#append(commands, one);
+      }
     }
   }
 
   /**
-   * A disk that hangs holds up nothing that the other members can commit without it, and however long
-   * that takes, the core gets to refuse what is too much.
+   * Commands wait while the disk writes earlier ones that are not committed. So a disk that hangs holds up nothing that
+   * the other members can commit without it, and however long that takes, the core gets to refuse what is too much.
    */
   #gathers(): boolean {
     const { core, isSaving } = this.#options;

@@ -197,7 +197,7 @@ export class RaftHost {
     });
   }
 
-  /** The order of the contract in raft's ready.ts. */
+  /** The order of the contract in raft's ready.ts. Replies that need the disk first go with the save, to `#onSaved`. */
   #handle(ready: Ready): void {
     const { listener } = this.#options;
     listener.onNewEntries(ready.entries);

@@ -2,6 +2,7 @@
 // over the last 200 (as etcd's statsQueue), and how long each follower takes to answer an append.
 import type { Clock } from '@corral/kit';
 import type { Message } from '@corral/raft';
+import type { Transport } from '../peer/transport.js';
 import type { FollowerStats } from './backend.js';
 import type { MemberMetrics } from './member-metrics.js';
 
@@ -31,6 +32,16 @@ export class RaftStats {
     this.#heartbeats = heartbeats;
     this.sent = new RateWindow(clock);
     this.received = new RateWindow(clock);
+  }
+
+  /** Sends by `transport`, and counts. It was released; a member itself calls `onSend`. */
+  through(transport: Pick<Transport, 'send'>): Pick<Transport, 'send'> {
+    return {
+      send: (messages) => {
+        this.onSend(messages);
+        transport.send(messages);
+      },
+    };
   }
 
   onSend(messages: readonly Message[]): void {

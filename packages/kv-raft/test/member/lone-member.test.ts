@@ -2,6 +2,7 @@
 // what is over when it ends.
 import { describe, expect, it } from 'vitest';
 import { entryLevel } from '../../src/disk/entry-level.js';
+import { encodeRequest } from '../../src/disk/request-codec.js';
 import { Applier } from '../../src/member/applier.js';
 import { Counter, add } from '../support/counter.js';
 import { nobody, snapshotOf } from '../support/applying.js';
@@ -113,6 +114,49 @@ describe('a request', () => {
     member.server.onRemoved();
 
     expect(await now(asked)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
+  });
+});
+
+describe('a request of another member gets its turn without a tick', () => {
+  async function leader(): Promise<LoneMember> {
+    const member = new LoneMember();
+    await member.leads();
+    await member.hears({ ...appended, term: 6, index: firstMembers.length + 1 });
+    member.take('append');
+    return member;
+  }
+
+  it('a read', async () => {
+    const member = await leader();
+
+    member.server.onHostMessage('b2', { kind: 'readIndex', round: 7 });
+    await turns();
+    const [question] = member.take('heartbeat');
+    await member.hears({ kind: 'heartbeatReply', term: 6, readRound: question?.readRound ?? 0 });
+
+    expect(member.take('readIndexAnswer')).toMatchObject([{ to: 'b2', round: 7 }]);
+  });
+
+  it.each(['propose', 'handOn'] as const)('a command in %s', async (kind) => {
+    const member = await leader();
+    const command = encodeRequest({ session: 9, sequence: 1, low: 1 }, set('key'));
+
+    member.server.onHostMessage('b2', { kind, commands: [command] });
+    await turns();
+
+    const entries = member.take('append').flatMap((append) => append.entries);
+    expect(entries.map(({ data }) => data)).toContainEqual(command);
+  });
+
+  it('a change of members', async () => {
+    const member = await leader();
+    const unknown = { kind: 'remove', id: 'd4', peerUrls: [], session: 9, sequence: 3 };
+    const change = Buffer.from(JSON.stringify(unknown));
+
+    member.server.onHostMessage('b2', { kind: 'proposeChange', requestId: 3, change });
+    await turns();
+
+    expect(member.take('changeAnswer')).toMatchObject([{ to: 'b2', error: { code: 'not-found' } }]);
   });
 });
 

@@ -33,6 +33,15 @@ function started(): {
   return { clock, stats, send: (message) => stats.onSend([message]) };
 }
 
+it('counts what a program of an earlier release sends through it', () => {
+  const { stats } = started();
+  const sent: Message[] = [];
+
+  stats.through({ send: (messages) => void sent.push(...messages) }).send([append(1)]);
+
+  expect([stats.sent.count, sent]).toEqual([1, [append(1)]]);
+});
+
 it('a heartbeat is late when more than two intervals have passed since the last one', async () => {
   const clock = new ManualClock();
   const metrics = new MemberMetrics();
