@@ -156,7 +156,7 @@ describe('what clients of a follower ask for', () => {
     setup.servesV3 = false;
     const outcomes = setup.ask(v3);
     const alone = setup.flush();
-    setup.ask(v3);
+    const second = setup.ask(v3);
     setup.ask();
     const withOther = setup.flush();
     setup.servesV3 = true;
@@ -164,6 +164,7 @@ describe('what clients of a follower ask for', () => {
     await turns(1);
 
     expect(outcomes).toEqual([{ ok: false, failure: 'E_V3_MEMBERS', message: 'b2 is old' }]);
+    expect(second).toEqual(outcomes);
     expect([alone, withOther, setup.flush()]).toEqual([[], ['1 to b2'], ['1 to b2']]);
   });
 });
