@@ -14,8 +14,11 @@ import type { Trio } from './trio.js';
 /** A kind of large request. */
 export type Case = {
   readonly what: string;
-  /** It changes what others need: played once a turn. */
-  readonly once?: boolean;
+  /**
+   * How often it is played; by default until the seconds of a turn are over. One that adds to the store needs a
+   * number: else the quicker side, or a longer turn, leaves more for all that is measured behind it.
+   */
+  readonly times?: number | undefined;
   /** Milliseconds that the request took. Rejects when it was refused, which counts as endless. */
   readonly play: (trio: Trio) => Promise<number>;
 };
@@ -76,28 +79,34 @@ async function playCases(
   const quiet = seenOf((await others.during(() => pause(seconds * 1000))).waits);
   say(`quiet: ${describe(quiet)}`);
   const played: Turn['cases'][number][] = [];
-  for (const { what, once = false, play } of cases) {
+  for (const { what, times, play } of cases) {
     const term = await termOf(trio);
-    const { result: tookMs, waits } = await others.during(() =>
-      again(once ? 0 : seconds, () => play(trio)).catch((error: unknown) => {
+    const { result: eachMs, waits } = await others.during(() =>
+      again({ times, seconds }, () => play(trio)).catch((error: unknown) => {
         say(`${what}: ${errorMessage(error)}`);
-        return Infinity;
+        return [Infinity];
       }),
     );
+    const tookMs = median(eachMs);
     const seen = seenOf(waits);
     const elections = (await termOf(trio)) - term;
-    say(`${what}: ${Math.round(tookMs)} ms; ${describe(seen)}; ${elections} elections`);
+    const took = `${eachMs.length} x ${Math.round(tookMs)} ms`;
+    say(`${what}: ${took}; ${describe(seen)}; ${elections} elections`);
     played.push({ tookMs, seen, elections });
   }
   return { quiet, cases: played };
 }
 
-/** Plays it until the time of a turn is over; the median of what it took. */
-async function again(seconds: number, play: () => Promise<number>): Promise<number> {
+/** Plays it so many times, or else until the seconds are over; what it took each time. */
+async function again(
+  { times, seconds }: Pick<Case, 'times'> & Pick<Context, 'seconds'>,
+  play: () => Promise<number>,
+): Promise<number[]> {
   const end = performance.now() + seconds * 1000;
-  const times: number[] = [];
-  while (times.length === 0 || performance.now() < end) times.push(await play());
-  return median(times);
+  const eachMs: number[] = [];
+  do eachMs.push(await play());
+  while (times === undefined ? performance.now() < end : eachMs.length < times);
+  return eachMs;
 }
 
 function pause(ms: number): Promise<void> {

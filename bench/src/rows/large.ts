@@ -82,6 +82,9 @@ function listCases(folder: string, v3: Objects, v2: Objects): readonly Case[] {
 /** Entries behind which a new member gets a snapshot: etcd keeps 5,000 more than this. */
 const snapshotCount = 5_000;
 const updates = 2;
+/** Each leaves 10,000 versions, which the watch, the new member and the restart have to go through. */
+const transactions = 30;
+const watches = 3;
 
 async function playChanges(context: Context): Promise<readonly Figure[]> {
   const { folder, scale, sides } = context;
@@ -107,9 +110,9 @@ async function playChanges(context: Context): Promise<readonly Figure[]> {
 function changeCases(objects: Objects): readonly Case[] {
   const { prefix } = objects;
   const all = { key: `${prefix}/`, rangeEnd: `${prefix}0` };
-  const timed = (what: string, once: boolean, ask: (caller: Caller) => Promise<unknown>): Case => ({
+  const timed = (what: string, times: number, ask: (caller: Caller) => Promise<unknown>): Case => ({
     what,
-    once,
+    times,
     play: async (trio) => {
       using caller = new Caller((await trio.leader()).client);
       const begun = performance.now();
@@ -118,19 +121,19 @@ function changeCases(objects: Objects): readonly Case[] {
     },
   });
   return [
-    timed('transaction of 10,000 operations', false, (caller) =>
+    timed('transaction of 10,000 operations', transactions, (caller) =>
       caller.call(rpcs.txn, transactionOf(objects, 0, Math.min(10_000, objects.count))),
     ),
-    timed('watch from revision 1', false, async (caller) => {
+    timed('watch from revision 1', watches, async (caller) => {
       const key = `${prefix}/~${performance.now()}`;
       await caller.call(rpcs.put, { key, value: '' });
       await caller.hear(rpcs.watch, { createRequest: { ...all, startRevision: 1 } }, key);
     }),
-    { what: 'snapshot for a new member', once: true, play: (trio) => joined(trio, all) },
-    timed('compaction of a million revisions', true, async (caller) => {
+    { what: 'snapshot for a new member', times: 1, play: (trio) => joined(trio, all) },
+    timed('compaction of a million revisions', 1, async (caller) => {
       const { header } = await caller.call(rpcs.range, { key: 'revision' });
       await caller.call(rpcs.compact, { revision: header?.revision ?? 0, physical: true });
     }),
-    timed('deletion of 500,000 keys', true, (caller) => caller.call(rpcs.deleteRange, all)),
+    timed('deletion of 500,000 keys', 1, (caller) => caller.call(rpcs.deleteRange, all)),
   ];
 }
