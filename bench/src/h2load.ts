@@ -60,13 +60,15 @@ export async function loadCalls(
   };
 }
 
-/** Makes a call so many times, one after the other. */
+type Times = { readonly url: string; readonly times: number; readonly callers?: number };
+
+/** Makes a call so many times; by default one after the other. */
 export async function callTimes(
   folder: string,
   call: Call,
-  { url, times }: { readonly url: string; readonly times: number },
+  { url, times, callers = 1 }: Times,
 ): Promise<void> {
-  await h2load(['-n', `${times}`, ...wordsOf(folder, call, url)]);
+  await h2load(['-n', `${times}`, '-m', `${callers}`, ...wordsOf(folder, call, url)]);
 }
 
 /** When a call was sent and when its answer was there, in ms since 1970. */

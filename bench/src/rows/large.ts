@@ -4,7 +4,7 @@ import { rpcs } from '@corral/etcd3';
 import { playLarge } from '../beside.js';
 import type { Case } from '../beside.js';
 import { Caller } from '../caller.js';
-import { loadCalls } from '../h2load.js';
+import { callTimes } from '../h2load.js';
 import { joined } from '../joined.js';
 import { list } from '../lists.js';
 import type { ListApi } from '../lists.js';
@@ -96,11 +96,9 @@ async function playChanges(context: Context): Promise<readonly Figure[]> {
       const place = join(folder, `${round}`);
       const trio = await Trio.start({ side: sides[side], folder: place, api: 'v3', flags });
       for (let i = 0; i < updates; i += 1) await fill(trio, objects);
-      const urls = trio.members.map(({ client }) => client);
-      let entries = 0;
-      while (entries < 3 * snapshotCount * scale) {
-        entries += (await loadCalls(folder, put, { urls, callers: 64, seconds: 1 })).requests;
-      }
+      const { client: url } = await trio.leader();
+      const times = Math.ceil(3 * snapshotCount * scale);
+      await callTimes(folder, put, { url, times, callers: 64 });
       return trio;
     },
     cases: changeCases(objects),
