@@ -1,14 +1,12 @@
 // The calls that carry one write through real members, with the line at which each file hands the write on.
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { connect } from 'node:http2';
 import { SourceMap } from 'node:module';
 import type { SourceMapPayload } from 'node:module';
 import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { framed } from '../grpc.js';
+import { rpcs } from '@corral/etcd3';
+import { Caller } from '../caller.js';
 import type { Call } from '../h2load.js';
 import { askProbes, packagesFolder, sourceOf, startProbed } from './probed-trio.js';
 
@@ -43,7 +41,7 @@ export async function showTrace(call: Call, folder: string): Promise<string> {
   await using trio = await startProbed(new URL('./trace-probe.js', import.meta.url), folder);
   const leader = await trio.leader();
   const asked = trio.members.find((member) => member !== leader);
-  const spans = await callInTurn(asked?.client ?? '', call);
+  const spans = await putInTurn(asked?.client ?? '', call);
   const seen = await askProbes<Stack[]>(trio, folder);
   const stacks = trio.members
     .flatMap((one, at) => {
@@ -74,23 +72,17 @@ function isOf({ frames }: Stack, method: string): boolean {
   return frames.some(({ name }) => name === method);
 }
 
-async function callInTurn(url: string, { path, message }: Call): Promise<Span[]> {
-  const session = connect(url);
-  const head = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' };
+async function putInTurn(url: string, { message }: Call): Promise<Span[]> {
+  using caller = new Caller(url);
+  const request = rpcs.put.request.decode(message);
   const spans: Span[] = [];
-  try {
-    await once(session, 'connect');
-    while (spans.length < calls) {
-      const from = process.hrtime.bigint();
-      const answer = await buffer(session.request(head).end(framed(message)));
-      if (answer.length === 0) throw new Error(`${url} has refused ${path}`);
-      spans.push({ from, to: process.hrtime.bigint() });
-      await pause(pauseMs);
-    }
-    return spans;
-  } finally {
-    session.destroy();
+  while (spans.length < calls) {
+    const from = process.hrtime.bigint();
+    await caller.call(rpcs.put, request);
+    spans.push({ from, to: process.hrtime.bigint() });
+    await pause(pauseMs);
   }
+  return spans;
 }
 
 /** A line has the functions of one file. A chain goes on from where it leaves the one before it. */
