@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster } from '@corral/cluster';
 import { readPlannedFault } from '../src/commands/run/planned-fault.js';
+import { wasMet } from '../src/commands/run/run.js';
 import { inProcess, newHome } from './run.js';
 import type { Ran } from './run.js';
 import { RecordedOutput } from '../src/temporary-cluster/recorded-output.js';
@@ -47,7 +48,7 @@ describe('corral run', () => {
 
     it('tells its last lines between the events of the cluster', () => {
       expect(ran.stderr).toMatch(
-        /command ended with 3 .*\n +…\n(?: +\d+\.\d\d s {2}\| has it\n)+ +\d+\.\d\d s {2}n1 was killed\n(?:.*has it\n)* +\d+\.\d\d s {2}\| lost it\n/,
+        /command ended with 3 .*\n +…\n(?: +\d+\.\d\d s {2}\| has it\n)+ +\d+\.\d\d s {2}n1 was killed\n(?:.*(?:has it|…)\n)* +\d+\.\d\d s {2}\| lost it\n/,
       );
     });
 
@@ -196,9 +197,30 @@ describe('the story of a failure', () => {
     );
   });
 
+  it('has the lines at both ends of a fault that takes its time', () => {
+    const output = 'abcdefghi'.split('').map((text, i) => ({ at: i * 100, text }));
+    const story = storyOf({ from: 0, events: [{ ...killed, at: 50, tookMs: 700 }], output });
+
+    expect(story.replaceAll(/^ +(\S+ s +)?/gm, '')).toBe(
+      '| a\nn1 was killed\n| b\n| c\n…\n| g\n| h\n| i\n',
+    );
+  });
+
   it('is none where nothing has happened to the cluster', () => {
     expect(storyOf({ from: 0, events: [], output: said })).toBe('');
   });
+});
+
+it.each([
+  [999, false],
+  [1_000, true],
+])('a command of %i ms has met a fault that was in force after 1 s: %s', (lengthMs, isMet) => {
+  const spec = { kind: 'stop', node: 'n1' } as const;
+  const events = [{ id: 1, at: 200, tookMs: 800, kind: 'fault', fault: 1, spec } as const];
+  const faults = [readPlannedFault('stop n1 @200ms')];
+  const ended = { from: 0, events, output: [], code: 0, faults, late: [], refused: 0 };
+
+  expect(wasMet({ ...ended, lengthMs })).toBe(isMet);
 });
 
 it('output is kept as it is on the screen in the end', () => {

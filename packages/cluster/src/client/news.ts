@@ -5,6 +5,7 @@ import type { Clock } from '@corral/kit';
 import { describeFault } from '@corral/trials';
 import type { Timeline, Mark } from '@corral/trials';
 import type { KeeperLink } from './keeper-link.js';
+import { lastIdOf } from '../model/news/event-times.js';
 import type { ClusterNews, ClusterEvent, Past } from '../model/news/news.js';
 
 export type WatchOptions = {
@@ -72,21 +73,13 @@ export class PastReader {
   /** All since this object is there, on the timeline; elections, too, where they are asked for. */
   async learn(elections: boolean): Promise<void> {
     // A keeper that an older version has started knows nothing of events.
-    const words = { after: this.#last(), elections };
+    const words = { after: lastIdOf(this.#events), elections };
     const past = await this.#keeper.callIfHeld('events', words).catch(() => undefined);
     // Another call may have been quicker.
-    const last = this.#last() ?? 0;
+    const last = lastIdOf(this.#events);
     this.#events.push(...(past?.events ?? []).filter(({ id }) => id > last));
     const marks = marksOf(this.#events, systemClock);
     this.#timeline.learn(marks.filter(({ at, until = at }) => until >= this.#begun));
-  }
-
-  /** They come in the order of time, which is not always that of their numbers. */
-  #last(): number | undefined {
-    return this.#events.reduce<number | undefined>(
-      (last, { id }) => Math.max(last ?? id, id),
-      undefined,
-    );
   }
 }
 

@@ -176,15 +176,9 @@ const answers: Answers = {
     await controller.nextFailures.forget();
     return undefined;
   },
-  async addNode({ role }, { signal }) {
-    const node = await controller.addNode(role, signal);
-    observer.tell({ kind: 'member', node, role, change: 'added' });
-    return node;
-  },
+  addNode: ({ role }, { signal }) => controller.addNode(role, signal),
   async removeNode({ node }, context) {
-    const role = state.readPlan().nodes.find(({ name }) => name === node)?.role ?? 'worker';
     await controller.removeNode(node, warningOf(context));
-    observer.tell({ kind: 'member', node, role, change: 'removed' });
     return controller.status();
   },
   dev({ component, text, nodes, bootLater }, context) {
@@ -255,7 +249,7 @@ async function main(): Promise<void> {
   controller = new Controller({
     ...shared,
     writePlan: (changed) => state.writePlan(changed),
-    tell: (happening) => observer.tell(happening),
+    tell: (happening, at) => observer.tell(happening, at),
     runtime: plan.runtime === 'docker' ? await dockerRuntime() : await processRuntime(),
   });
   process.on('SIGTERM', () => leave(true));

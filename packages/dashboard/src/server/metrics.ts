@@ -1,6 +1,7 @@
 // Figures for Prometheus: those of all nodes, and two about the cluster as a whole.
 // (Prometheus documentation, exposition formats, text version 0.0.4)
 import type { NodeStatus } from '@corral/cluster';
+import { lastIdOf } from '@corral/cluster/words';
 import { Durations, doublingBounds, renderFamily } from '@corral/kit';
 import type { FastifyInstance } from 'fastify';
 import type { Source } from './source.js';
@@ -53,10 +54,10 @@ class Failovers {
 
   async learn(): Promise<void> {
     const { events } = await this.#source.events(this.#last);
-    for (const event of events) {
-      // Two may ask at a time.
-      if (event.id <= this.#last) continue;
-      this.#last = event.id;
+    // Two may ask at a time.
+    const news = events.filter(({ id }) => id > this.#last);
+    this.#last = lastIdOf(news, this.#last);
+    for (const event of news) {
       if (event.kind === 'election' && event.waitedMs !== null) this.#durations.add(event.waitedMs);
     }
   }

@@ -67,6 +67,20 @@ it('tells of nodes that are up, of failovers, and what each running member tells
   expect(new Set(heads).size).toBe(heads.length);
 });
 
+it('counts a failover whose cause began before it, and got its number after it', async () => {
+  const source = new FakeSource({ workers: 0 });
+  const server = await startDashboard({ source, token: 'secret' });
+  onTestFinished(() => server.close());
+  await source.inject({ kind: 'kill', node: 'n1' });
+  const election = source.told.find(({ kind }) => kind === 'election')!;
+  const cause = { ...source.told[0]!, id: election.id + 1 };
+  source.told.splice(0, Infinity, cause, election);
+
+  const { body } = await ask(`${server.url}metrics`);
+
+  expect(body.split('\n')).toContain('corral_failover_seconds_count 1');
+});
+
 describe('the dashboard of Grafana', () => {
   type Panel = {
     readonly title: string;

@@ -1,6 +1,6 @@
 // Events of a cluster, as lines between those of its logs.
 import type { Cluster, ClusterEvent, LogLine } from '@corral/cluster';
-import { faultStory, healStory, titleOf } from '@corral/cluster/words';
+import { faultStory, healStory, lastIdOf, titleOf } from '@corral/cluster/words';
 import { isCode, systemClock } from '@corral/kit';
 
 /** Its node is the mark `--`, its text JSON, as lines of our programs are. */
@@ -13,7 +13,7 @@ export class LogEvents {
   readonly #cluster: Cluster;
   readonly #left = new AbortController();
   #waiting: ClusterEvent[] = [];
-  /** The number of the last one. */
+  /** The highest number so far. */
   #last = 0;
 
   constructor(cluster: Cluster) {
@@ -23,7 +23,7 @@ export class LogEvents {
   /** Those that are known by now; none of a cluster that is stopped. Throws ClusterError. */
   async past(): Promise<readonly EventLine[]> {
     const { events } = await this.#cluster.events(this.#last);
-    this.#last = events.at(-1)?.id ?? this.#last;
+    this.#last = lastIdOf(events, this.#last);
     return linesOf(events);
   }
 

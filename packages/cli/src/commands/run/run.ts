@@ -2,6 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { runHere } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
+import { inForceAt, lastIdOf } from '@corral/cluster/words';
 import { ClusterError, seededPrng, shellWord, systemClock } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { tell } from '../../context/context.js';
@@ -145,10 +146,10 @@ async function runAll(
 }
 
 /** A planned fault was in force before the command ended. */
-function wasMet({ from, lengthMs, events, faults, late }: Ended): boolean {
+export function wasMet({ from, lengthMs, events, faults, late }: Ended): boolean {
   // Tests may cause faults of their own.
   if (late.length === faults.length) return false;
-  return events.some(({ kind, at }) => kind === 'fault' && at <= from + lengthMs);
+  return events.some((event) => event.kind === 'fault' && inForceAt(event) <= from + lengthMs);
 }
 
 /** A command that passed without its faults has shown nothing. */
@@ -192,7 +193,7 @@ type Ended = Run & {
 
 async function runOnce(stage: Stage, faults: readonly Required<PlannedFault>[]): Promise<Ended> {
   const { cluster, command, context, around } = stage;
-  const last = (await cluster.events()).events.at(-1)?.id;
+  const last = lastIdOf((await cluster.events()).events);
   // Behind a pipe many test runners drop their colours.
   const colours = context.terminal.colour.stdout ? { FORCE_COLOR: '1' } : {};
   const given = { ...colours, ...withUsersPath(context.environment) };

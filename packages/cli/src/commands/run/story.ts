@@ -1,6 +1,6 @@
 // The story of a command that failed: the events of the cluster, each with the lines of the command next to it.
 import type { ClusterEvent } from '@corral/cluster';
-import { titleOf } from '@corral/cluster/words';
+import { inForceAt, titleOf } from '@corral/cluster/words';
 import type { Said } from '@corral/search';
 
 export type Run = {
@@ -16,19 +16,26 @@ const besideMs = 1_000;
 
 /** Lines of the command are marked with a bar. Empty where nothing has happened to the cluster. */
 export function storyOf({ from, events, output }: Run): string {
+  const lines = output.toSorted((a, b) => a.at - b.at);
+  // A fault that takes its time may be felt at either end of it.
+  const times = events.flatMap((event) => [event.at, inForceAt(event)]);
+  const beside = new Set(times.flatMap((time) => linesAt(time, lines)));
   const entries = [
-    ...events.map((event) => ({ at: event.at, text: titleOf(event), isEvent: true })),
-    ...output.map(({ at, text }) => ({ at, text: `| ${text}`, isEvent: false })),
+    ...events.map((event) => ({ at: event.at, text: titleOf(event), isTold: true })),
+    ...lines.map((line) => ({ at: line.at, text: `| ${line.text}`, isTold: beside.has(line) })),
   ].toSorted((a, b) => a.at - b.at);
-  let told = 0;
   return entries
-    .map(({ at, text }, i) => {
-      const beside = entries.slice(Math.max(0, i - linesBeside), i + linesBeside + 1);
-      const isBeside = beside.some((one) => one.isEvent && Math.abs(one.at - at) <= besideMs);
-      if (!isBeside) return '';
-      const gap = told < i ? `${'…'.padStart(9)}\n` : '';
-      told = i + 1;
+    .map(({ at, text, isTold }, i) => {
+      if (!isTold) return '';
+      const gap = entries[i - 1]?.isTold === false ? `${'…'.padStart(9)}\n` : '';
       return `${gap}${`${((at - from) / 1000).toFixed(2)} s`.padStart(9)}  ${text}\n`;
     })
     .join('');
+}
+
+function linesAt(time: number, lines: readonly Said[]): readonly Said[] {
+  const next = lines.findLastIndex(({ at }) => at < time) + 1;
+  return lines
+    .slice(Math.max(0, next - linesBeside), next + linesBeside)
+    .filter(({ at }) => Math.abs(at - time) <= besideMs);
 }

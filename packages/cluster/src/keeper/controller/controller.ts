@@ -12,7 +12,7 @@ import { rollCode, rollDiscovery } from '../dev/roll-code.js';
 import type { RollReport, RollRequest } from '../dev/roll-code.js';
 import { leaderLast } from '../rolling/choose.js';
 import type { RollContext, RollWorld } from '../rolling/world.js';
-import type { Happening } from '../../model/news/news.js';
+import type { TellHappening } from '../../model/news/news.js';
 import { Faults } from './faults.js';
 import { killAsLeader } from './kill-as-leader.js';
 import { linksOfMembers } from './leaderless.js';
@@ -54,8 +54,8 @@ export type ControllerOptions = {
   readonly runtime: NodeRuntime;
   /** Keeps a changed plan. */
   readonly writePlan: (plan: ClusterPlan) => void;
-  /** Is told when a fault begins, and when it is over. */
-  readonly tell?: ((happening: Happening) => void) | undefined;
+  /** Is told of faults and their ends, and of nodes that are added or removed. */
+  readonly tell?: TellHappening | undefined;
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;
@@ -296,7 +296,8 @@ export class Controller {
    */
   addNode(role: Role, signal: AbortSignal = new AbortController().signal): Promise<string> {
     return this.#oneByOne(async () => {
-      const { runtime } = this.#options;
+      const { runtime, clock } = this.#options;
+      const at = clock.wallTime();
       const placed = await runtime.place(planAddedNode(this.#plan, role));
       const environment =
         role === 'central'
@@ -312,13 +313,20 @@ export class Controller {
         await this.#remove(this.#handle(plan.name));
         throw undoneError(error);
       }
+      this.#options.tell?.({ kind: 'member', node: plan.name, role, change: 'added' }, at);
       return plan.name;
     });
   }
 
   /** Ends a node and removes it; a central one leaves the cluster first. Throws ClusterError. */
   removeNode(name: string, tell: Tell = () => undefined): Promise<void> {
-    return this.#oneByOne(() => this.#remove(this.#handle(name), tell));
+    return this.#oneByOne(async () => {
+      const at = this.#options.clock.wallTime();
+      const handle = this.#handle(name);
+      await this.#remove(handle, tell);
+      const { role } = handle.plan;
+      this.#options.tell?.({ kind: 'member', node: name, role, change: 'removed' }, at);
+    });
   }
 
   /** Puts code from a working tree into the cluster, or takes it away: dev/roll-code.ts. */

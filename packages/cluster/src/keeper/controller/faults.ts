@@ -4,7 +4,7 @@ import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import type { Fault, FaultRecord, FaultSpec, LinkName } from '@corral/trials';
 import { blockedLinks, nodesOf, whyNot } from '@corral/trials/faults';
-import type { Happening } from '../../model/news/news.js';
+import type { TellHappening } from '../../model/news/news.js';
 import type { RuntimeKind } from '../../model/plan/cluster-plan.js';
 import { passRule } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
@@ -21,8 +21,8 @@ export type FaultsOptions = {
   readonly linksOfMembers: () => readonly LinkName[];
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Is told when a fault begins, and when it is over. */
-  readonly tell?: ((happening: Happening) => void) | undefined;
+  /** Is told of each fault, and of its end. */
+  readonly tell?: TellHappening | undefined;
 };
 
 export class Faults {
@@ -65,9 +65,10 @@ export class Faults {
     const { runtime, clock } = this.#options;
     checkAvailable(spec, runtime.kind);
     for (const node of nodesOf(spec)) this.#options.handle(node);
+    const at = clock.wallTime();
     if (spec.kind === 'reset') {
       for (const link of spec.links) await runtime.resetLink(link);
-      this.#options.tell?.({ kind: 'fault', fault: null, spec });
+      this.#tellBegun(null, spec, at);
       return undefined;
     }
     const isOnLinks = this.#linksOf(spec).length > 0;
@@ -78,8 +79,9 @@ export class Faults {
     } finally {
       this.#beginning.delete(spec);
     }
-    if ('node' in spec) this.forgetNode(spec.node);
+    if ('node' in spec) this.forgetNode(spec.node, at);
     const record = this.#register(spec);
+    this.#tellBegun(record.id, spec, at);
     if (!isOnLinks) return this.#healAfter(record, forMs, clock.now());
     try {
       await this.#begin(spec);
@@ -131,9 +133,9 @@ export class Faults {
   }
 
   /** A node was started or ended by hand, or removed: what was done to it is over, not undone. */
-  forgetNode(node: string): void {
+  forgetNode(node: string, at?: number): void {
     for (const [id, { record }] of [...this.#inForce]) {
-      if ('node' in record.spec && record.spec.node === node) this.#drop(id);
+      if ('node' in record.spec && record.spec.node === node) this.#drop(id, at);
     }
   }
 
@@ -154,8 +156,13 @@ export class Faults {
     const since = new Date(this.#options.clock.wallTime()).toISOString();
     const record = { id: this.#lastId, spec, since, until: null };
     this.#inForce.set(record.id, { record, timer: undefined });
-    this.#options.tell?.({ kind: 'fault', fault: record.id, spec });
     return record;
+  }
+
+  /** With the time of its beginning: programs feel the death of a node before all of it has ended. */
+  #tellBegun(fault: number | null, spec: Fault, at: number): void {
+    const tookMs = this.#options.clock.wallTime() - at;
+    this.#options.tell?.({ kind: 'fault', fault, spec, ...(tookMs > 0 ? { tookMs } : {}) }, at);
   }
 
   /** `begun`: when it came into force, by the clock's `now`. What somebody has healed since stays so. */
@@ -236,12 +243,14 @@ export class Faults {
     else found.record = { ...found.record, spec: { ...found.record.spec, links } };
   }
 
-  #drop(id: number): void {
+  #drop(id: number, at = this.#options.clock.wallTime()): void {
     const found = this.#inForce.get(id);
     if (found === undefined) return;
     found.timer?.cancel();
     this.#inForce.delete(id);
-    this.#options.tell?.({ kind: 'healed', fault: id, spec: found.record.spec });
+    const { spec, since } = found.record;
+    // The fault that replaces it may have begun before it.
+    this.#options.tell?.({ kind: 'healed', fault: id, spec }, Math.max(at, Date.parse(since)));
   }
 }
 

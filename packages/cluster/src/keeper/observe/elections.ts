@@ -1,5 +1,6 @@
 // Reads elections from the members' own logs: ours, and those of etcd 3.4. Pure.
 import { blockedLinks } from '@corral/trials/faults';
+import { inForceAt } from '../../model/news/event-times.js';
 import type { ClusterEvent, ElectionStep, Happening } from '../../model/news/news.js';
 
 export type Election = Extract<Happening, { readonly kind: 'election' }> & { readonly at: number };
@@ -137,7 +138,11 @@ export function outageBegin(
   const decisive = losses[Math.ceil(central.length / 2) - 1] ?? losses.at(-1);
   const noticed = (decisive ?? steps.find(({ did }) => did !== 'won'))?.at;
   const lastWin = events.findLast((event) => event.kind === 'election' && event.at < at)?.at ?? 0;
-  const earlier = events.filter((event) => event.at > lastWin && event.at <= (noticed ?? at));
+  // A leader that is being stopped serves until it hands over.
+  const earlier = events.filter((event) => {
+    const time = inForceAt(event);
+    return time > lastWin && time <= (noticed ?? at);
+  });
   const healed = earlier.flatMap((event) => (event.kind === 'healed' ? [event.fault] : []));
   const fault = earlier.find(
     (event) =>
@@ -146,7 +151,7 @@ export function outageBegin(
       silences(event, before, central) &&
       !healed.some((id) => id === event.fault),
   );
-  return fault?.at ?? noticed;
+  return fault === undefined ? noticed : inForceAt(fault);
 }
 
 /** After such a fault a leader reaches no majority. */

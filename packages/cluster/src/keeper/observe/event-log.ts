@@ -52,7 +52,7 @@ export class EventLog {
   }
 }
 
-/** Elections get their numbers when somebody looks, which may be long after they were. */
+/** Events get their numbers when they are known: a fault when it is in force, an election when somebody looks. */
 export function inOrderOfTime(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
   return events.toSorted((a, b) => a.at - b.at || a.id - b.id);
 }

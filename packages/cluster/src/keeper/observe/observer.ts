@@ -8,6 +8,7 @@ import { isElecting } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { electionsOf, outageBegin, readSteps } from './elections.js';
 import { EventLog, inOrderOfTime, newsInOrder } from './event-log.js';
+import { inForceAt } from '../../model/news/event-times.js';
 import type { ClusterEvent, ClusterNews, Happening, Past } from '../../model/news/news.js';
 import { ratesOf, readCounters } from './rates.js';
 import type { Counters } from './rates.js';
@@ -70,9 +71,9 @@ export class Observer {
     this.#won = { at: options.since, leader: null, term: 0 };
   }
 
-  /** Something was done to the cluster, which may move for a while. */
-  tell(happening: Happening): void {
-    this.log.add(this.#clock.wallTime(), happening);
+  /** Something was done to the cluster, which may move for a while. `at`: when it began. */
+  tell(happening: Happening, at = this.#clock.wallTime()): void {
+    this.log.add(at, happening);
     this.#movingUntil = this.#clock.now() + movingMs;
     this.#wake();
   }
@@ -256,7 +257,8 @@ function isMeant(
       'node' in event.spec &&
       event.spec.node === node,
   );
-  if (ofFaults?.kind === 'fault' && state !== 'running' && ofFaults.at >= since) return true;
+  if (ofFaults?.kind === 'fault' && state !== 'running' && inForceAt(ofFaults) >= since)
+    return true;
   return events.some((event) => {
     if (event.at < since) return false;
     if (event.kind === 'order' && event.node === node) {

@@ -16,8 +16,14 @@ export type ElectionStep = {
 };
 
 export type Happening =
-  /** `fault` is its number, as in FaultRecord; null for one that is over at once. */
-  | { readonly kind: 'fault'; readonly fault: number | null; readonly spec: Fault }
+  | {
+      readonly kind: 'fault';
+      /** Its number, as in FaultRecord; null for one that is over at once. */
+      readonly fault: number | null;
+      readonly spec: Fault;
+      /** How long it took to come into force, where it is told only then. */
+      readonly tookMs?: number;
+    }
   | { readonly kind: 'healed'; readonly fault: number; readonly spec: Fault }
   /** Done on purpose, without being a fault. */
   | { readonly kind: 'order'; readonly node: string; readonly action: NodeAction }
@@ -42,6 +48,9 @@ export type Happening =
     }
   /** Other code or another system went to the nodes. */
   | { readonly kind: 'rollout'; readonly text: string };
+
+/** `at`: when it began, if that was earlier than now. Milliseconds since 1970. */
+export type TellHappening = (happening: Happening, at?: number) => void;
 
 export type ClusterEvent = Happening & {
   /** Grows from one event to the next, also when the cluster starts again. */

@@ -163,6 +163,12 @@ describe('an outage', () => {
     expect(outageBegin(election, [fault], central)).toBe(at(begin));
   });
 
+  it('does not begin with an orderly stop, in which the leader serves until it hands over', () => {
+    const stopped = { ...event({ kind: 'stop', node: 'n1' }), tookMs: 500 };
+
+    expect(outageBegin(election, [stopped], central)).toBe(at(1_020));
+  });
+
   it('does not begin with what was healed before', () => {
     const spec = { kind: 'pause', node: 'n1' } as const;
     const paused = event(spec);

@@ -152,6 +152,26 @@ describe('an observer', () => {
     leave();
   });
 
+  it('tells nothing but the fault where that has taken long to end its node', async () => {
+    const world = new World();
+    const leave = await world.watch();
+    const began = world.clock.wallTime();
+    await world.clock.advance(60_000);
+
+    world.down.add('n2');
+    const release = world.hold();
+    await world.clock.advance(1_000);
+    const spec = { kind: 'stop', node: 'n2' } as const;
+    world.observer.tell({ kind: 'fault', fault: 1, spec, tookMs: 61_000 }, began);
+    release();
+    await world.clock.advance(1_000);
+
+    expect(world.observer.log.all.filter(({ kind }) => kind !== 'election')).toMatchObject([
+      { kind: 'fault', at: began },
+    ]);
+    leave();
+  });
+
   it('gives rates of the time between two looks, however long the answers take', async () => {
     const world = new World();
     const leave = await world.watch();

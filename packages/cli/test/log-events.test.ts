@@ -1,0 +1,19 @@
+// The events between the lines of `corral logs`.
+import type { Cluster, ClusterEvent } from '@corral/cluster';
+import { expect, it } from 'vitest';
+import { LogEvents } from '../src/commands/logs/log-events.js';
+
+it('an event that began before one with a lower number is told once', async () => {
+  const inOrderOfTime: readonly ClusterEvent[] = [
+    { id: 2, at: 1_000, kind: 'fault', fault: 1, spec: { kind: 'stop', node: 'n1' } },
+    { id: 1, at: 1_200, kind: 'order', node: 'n2', action: 'restart' },
+  ];
+  const cluster: Pick<Cluster, 'events'> = {
+    events: (after = 0) =>
+      Promise.resolve({ events: inOrderOfTime.filter(({ id }) => id > after), isWhole: true }),
+  };
+  const events = new LogEvents(cluster as Cluster);
+
+  expect(await events.past()).toHaveLength(2);
+  expect(await events.past()).toEqual([]);
+});

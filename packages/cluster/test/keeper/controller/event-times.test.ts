@@ -1,0 +1,97 @@
+// An event has the time at which it began: a program must not seem to feel it before it happens.
+import { seededPrng } from '@corral/kit';
+import { ManualClock, RecordingLog } from '@corral/kit/testing';
+import { expect, it } from 'vitest';
+import { Controller } from '../../../src/keeper/controller/controller.js';
+import { endedWell } from '../../../src/model/runtime/runtime.js';
+import { MemoryRuntime } from '../../support/memory-runtime.js';
+import { planOf } from '../../support/plan.js';
+
+async function world() {
+  const runtime = new MemoryRuntime();
+  const clock = new ManualClock({ wallTime: 1_000 });
+  const told: object[] = [];
+  const controller = new Controller({
+    plan: planOf({ name: 'm', central: 3, workers: 1 }),
+    runtime,
+    writePlan: () => undefined,
+    tell: (happening, at = clock.wallTime()) => told.push({ ...happening, at }),
+    clock,
+    prng: seededPrng(1),
+    logger: new RecordingLog(),
+  });
+  for (const node of runtime.nodes.values()) await node.start();
+  const node = runtime.nodes.get('w1')!;
+  node.slowUnits = ['db.service'];
+  return { runtime, clock, controller, told, node };
+}
+
+it('a fault of a node is told with its beginning, and with the time that it took', async () => {
+  const { controller, clock, told, node } = await world();
+
+  const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
+  await clock.advance(300);
+  node.release(endedWell);
+  await stopping;
+
+  expect(told).toMatchObject([{ kind: 'fault', at: 1_000, tookMs: 300 }]);
+});
+
+it.each([
+  [{ kind: 'discovery' } as const],
+  [{ kind: 'reset', links: [{ from: 'n1', to: 'n2' }] } as const],
+])('so is the fault %j', async (spec) => {
+  const { controller, runtime, clock, told } = await world();
+  runtime.discovery.stop = runtime.resetLink = () => clock.sleep(40);
+
+  await Promise.all([controller.inject(spec, 0), clock.advance(40)]);
+
+  expect(told).toMatchObject([{ kind: 'fault', at: 1_000, tookMs: 40 }]);
+});
+
+it('a fault that another one replaces ends when that begins', async () => {
+  const { controller, clock, told, node } = await world();
+  await controller.inject({ kind: 'pause', node: 'w1' }, 0);
+  await clock.advance(100);
+
+  const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
+  await clock.advance(300);
+  node.release(endedWell);
+  await stopping;
+
+  expect(told).toMatchObject([
+    { kind: 'fault', fault: 1, at: 1_000 },
+    { kind: 'healed', fault: 1, at: 1_100 },
+    { kind: 'fault', fault: 2, at: 1_100 },
+  ]);
+});
+
+it('no fault ends before it has begun, although an earlier one replaces it', async () => {
+  const { controller, clock, told, node } = await world();
+
+  const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
+  await clock.advance(100);
+  await controller.inject({ kind: 'pause', node: 'w1' }, 0);
+  await clock.advance(200);
+  node.release(endedWell);
+  await stopping;
+
+  expect(told).toMatchObject([
+    { kind: 'fault', fault: 1, at: 1_100 },
+    { kind: 'healed', fault: 1, at: 1_100 },
+    { kind: 'fault', fault: 2, at: 1_000 },
+  ]);
+});
+
+it('the removal of a node is told with its beginning', async () => {
+  const { controller, clock, told, node } = await world();
+
+  const removing = controller.removeNode('w1');
+  await clock.advance(300);
+  node.release(endedWell);
+  await removing;
+
+  expect(told).toEqual([
+    { kind: 'member', node: 'w1', role: 'worker', change: 'removed', at: 1_000 },
+  ]);
+});
