@@ -45,19 +45,21 @@ export function until<T>(
   what: string,
   timeoutMs: number,
   attempt: (ask: Exchange) => Promise<T | undefined>,
+  signal?: AbortSignal,
 ): Promise<T> {
-  const pace = { clock: systemClock, intervalMs: 2, intervalMaxMs: 5 };
+  const pace = { clock: systemClock, intervalMs: 2, intervalMaxMs: 5, ...(signal && { signal }) };
   return poll(() => attempt(exchange).catch(() => undefined), { ...pace, what, timeoutMs });
 }
 
 /** Resolves when the member takes writes. */
-export async function serves(client: string, api: Api = 'v2'): Promise<void> {
-  await until(`write at ${client}`, serveWaitMs, async (ask) => {
+export async function serves(client: string, api: Api = 'v2', signal?: AbortSignal): Promise<void> {
+  const write = async (ask: Exchange): Promise<true | undefined> => {
     const { status } = await (api === 'v3'
       ? putOverJson(client, 'ready', '1')
       : ask('PUT', `${client}/v2/keys/ready`, 'value=1'));
     return status < 300 ? true : undefined;
-  });
+  };
+  await until(`write at ${client}`, serveWaitMs, write, signal);
 }
 
 /** Rejects for a member that does not run. */

@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { shellWord } from '@corral/kit';
 import { realEtcds } from '@corral/kit/testing';
 import { held } from './children.js';
 import { isLeader, serves, until } from './http.js';
@@ -165,8 +166,23 @@ export class Trio implements AsyncDisposable {
     return this.#options.api ?? 'v2';
   }
 
+  /** Rejects as soon as a member ends: the others may wait for it in vain. */
   async ready(): Promise<void> {
-    await Promise.all(this.members.map(({ client }) => serves(client, this.api)));
+    const lost = new AbortController();
+    const unwatch = this.members.map(({ name, child }) => {
+      const onExit = (code: number | null, signal: string | null): void => {
+        const command = child?.spawnargs.map(shellWord).join(' ') ?? '';
+        const what = `${name} of ${this.side.name} ended with ${code ?? signal} before it served`;
+        lost.abort(new Error(`${what}. It tells why when run by hand: ${command}`));
+      };
+      child?.once('exit', onExit);
+      return () => child?.off('exit', onExit);
+    });
+    try {
+      await Promise.all(this.members.map(({ client }) => serves(client, this.api, lost.signal)));
+    } finally {
+      for (const stop of unwatch) stop();
+    }
   }
 
   /** The member that leads. */
