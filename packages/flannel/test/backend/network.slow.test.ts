@@ -9,9 +9,10 @@ const programs = join(import.meta.dirname, '../../../../node_modules/.bin');
 const patience = { timeout: 30_000, interval: 50 };
 const store = 'http://10.0.0.254:2379';
 
-/** Tells each client its address. */
-const server =
-  'require("net").createServer((socket) => socket.end(socket.remoteAddress)).listen(80, "0.0.0.0")';
+/** Tells each client its address. A client whose time is over resets its connection, and must not end the server. */
+const server = `require("net")
+  .createServer((socket) => socket.on("error", () => {}).end(socket.remoteAddress))
+  .listen(80, "0.0.0.0")`;
 const client = 'exec 3<>/dev/tcp/$0/80 && cat <&3';
 
 type Node = {
