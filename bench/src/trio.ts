@@ -166,8 +166,14 @@ export class Trio implements AsyncDisposable {
     return this.#options.api ?? 'v2';
   }
 
-  /** Rejects as soon as a member ends: the others may wait for it in vain. */
   async ready(): Promise<void> {
+    await this.whileAllRun((signal) =>
+      Promise.all(this.members.map(({ client }) => serves(client, this.api, signal))),
+    );
+  }
+
+  /** Calls the wait for a start off as soon as a member ends. */
+  async whileAllRun(wait: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
     const lost = new AbortController();
     const unwatch = this.members.map(({ name, child }) => {
       const onExit = (code: number | null, signal: string | null): void => {
@@ -179,7 +185,7 @@ export class Trio implements AsyncDisposable {
       return () => child?.off('exit', onExit);
     });
     try {
-      await Promise.all(this.members.map(({ client }) => serves(client, this.api, lost.signal)));
+      await wait(lost.signal);
     } finally {
       for (const stop of unwatch) stop();
     }

@@ -52,10 +52,11 @@ async function begin(
   for (const member of trio.members) trio.begin(member);
   const client = trio.members[0]?.client ?? '';
   if (members === 1) {
-    await until('answer', startMs, async () => {
+    const answers = async (): Promise<true | undefined> => {
       const { status } = await exchange('GET', `${client}/v2/keys/`, undefined, { agent: false });
       return status === 200 ? true : undefined;
-    });
+    };
+    await trio.whileAllRun((signal) => until('answer', startMs, answers, signal));
   } else await trio.ready();
   return performance.now() - begun;
 }
