@@ -5,7 +5,7 @@ import type { Clock } from '@corral/kit';
 import { describeFault } from '@corral/trials';
 import type { Timeline, Mark } from '@corral/trials';
 import type { KeeperLink } from './keeper-link.js';
-import { lastIdOf } from '../model/news/event-times.js';
+import { doneAt, lastIdOf } from '../model/news/event-times.js';
 import type { ClusterNews, ClusterEvent, Past } from '../model/news/news.js';
 
 export type WatchOptions = {
@@ -105,8 +105,10 @@ function marksOf(
         return [];
       case 'order':
         return [{ at, kind: 'note', text: `${event.action} ${event.node}` }];
-      case 'member':
-        return [{ at, kind: 'membership', text: `${event.node} ${event.change}` }];
+      case 'member': {
+        const until = doneAt(event) + ahead;
+        return [{ at, until, kind: 'membership', text: `${event.node} ${event.change}` }];
+      }
       case 'node':
         return [{ at, kind: 'note', text: `${event.node} ${event.state}` }];
       case 'election':

@@ -42,3 +42,13 @@ it('ends each fault with its own end, though a cluster that starts again counts 
   const lasted = timeline.marks.map(({ at, until }) => until && Math.round(until - at));
   expect(lasted).toEqual([1_000, undefined, 1_000]);
 });
+
+it('marks all the time that a change of members took, which judges do not take for calm', async () => {
+  const timeline = new Timeline();
+  const added = { kind: 'member', node: 'n2', role: 'central', change: 'added' } as const;
+  const events = [{ ...added, id: 1, at: systemClock.wallTime() + 1_000, tookMs: 13_000 }];
+
+  await new PastReader(keeperOf(events), timeline).learn(false);
+
+  expect(timeline.marks.map(({ at, until = at }) => Math.round(until - at))).toEqual([13_000]);
+});

@@ -163,14 +163,14 @@ export const schemas: Readonly<Record<string, Schema>> = {
     ],
   },
   ClusterEvent: {
-    ...fields({ id: whole, at: wallTime, kind: text }),
+    ...fields({
+      id: whole,
+      at: wallTime,
+      'tookMs?': { ...amount, description: 'From its beginning, `at`, until it was done.' },
+      kind: text,
+    }),
     oneOf: [
-      fields({
-        kind: kind('fault'),
-        fault: orNull(whole),
-        spec: ref('FaultSpec'),
-        'tookMs?': { ...amount, description: 'How long after `at` it was in force.' },
-      }),
+      fields({ kind: kind('fault'), fault: orNull(whole), spec: ref('FaultSpec') }),
       fields({ kind: kind('healed'), fault: whole, spec: ref('FaultSpec') }),
       fields({
         kind: kind('order'),

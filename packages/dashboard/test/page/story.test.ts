@@ -47,6 +47,16 @@ describe('a failover', () => {
     );
   });
 
+  it('names a cause that got its number after the election', () => {
+    const killed = { kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n2' } } as const;
+    const events = [
+      { ...killed, id: 3, at: 1_000, tookMs: 400 },
+      { ...election, id: 2, at: 1_033 },
+    ];
+
+    expect(story(events)).toMatch(/^n2 was killed\. n1 and n3 lost it after 17 ms\. /);
+  });
+
   it('names no cause from before the last election', () => {
     const events = eventsOf(
       [500, { kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n2' } }],

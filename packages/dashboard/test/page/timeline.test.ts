@@ -42,6 +42,13 @@ describe('lanes', () => {
     expect(gap).toMatchObject({ text: 'writes wait', from: 310, to: Infinity });
   });
 
+  it('do not show that writes wait while a node is being stopped', () => {
+    const spec = { kind: 'stop', node: 'n2' } as const;
+    const stopped = { kind: 'fault', fault: 4, spec, id: 99, at: 400, tookMs: 200 } as const;
+    const [leadership] = lanesOf([...events, stopped], { inForce: [4], hasLeader: false });
+    expect(leadership?.layers[1]?.at(-1)).toMatchObject({ text: 'writes wait', from: 600 });
+  });
+
   it('show faults from their beginning to their end, side by side where they overlap', () => {
     // No end of the third is known, and it is not in force any more.
     expect(spans(1)).toEqual(['n1 killed 100-200', 'n1 killed 300-300']);

@@ -49,7 +49,7 @@ export class LogEvents {
         for await (const news of this.#cluster.watch({ after: this.#last, signal })) {
           if (news.kind !== 'event') continue;
           this.#waiting.push(news.event);
-          this.#last = news.event.id;
+          this.#last = Math.max(this.#last, news.event.id);
         }
       } catch (error) {
         // Another keeper may come; one of an older version has no news.

@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { runHere } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
-import { inForceAt, lastIdOf } from '@corral/cluster/words';
+import { doneAt, lastIdOf } from '@corral/cluster/words';
 import { ClusterError, seededPrng, shellWord, systemClock } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { tell } from '../../context/context.js';
@@ -149,7 +149,7 @@ async function runAll(
 export function wasMet({ from, lengthMs, events, faults, late }: Ended): boolean {
   // Tests may cause faults of their own.
   if (late.length === faults.length) return false;
-  return events.some((event) => event.kind === 'fault' && inForceAt(event) <= from + lengthMs);
+  return events.some((event) => event.kind === 'fault' && doneAt(event) <= from + lengthMs);
 }
 
 /** A command that passed without its faults has shown nothing. */

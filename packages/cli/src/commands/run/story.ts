@@ -1,6 +1,6 @@
 // The story of a command that failed: the events of the cluster, each with the lines of the command next to it.
 import type { ClusterEvent } from '@corral/cluster';
-import { inForceAt, titleOf } from '@corral/cluster/words';
+import { doneAt, titleOf } from '@corral/cluster/words';
 import type { Said } from '@corral/search';
 
 export type Run = {
@@ -18,7 +18,7 @@ const besideMs = 1_000;
 export function storyOf({ from, events, output }: Run): string {
   const lines = output.toSorted((a, b) => a.at - b.at);
   // A fault that takes its time may be felt at either end of it.
-  const times = events.flatMap((event) => [event.at, inForceAt(event)]);
+  const times = events.flatMap((event) => [event.at, doneAt(event)]);
   const beside = new Set(times.flatMap((time) => linesAt(time, lines)));
   const entries = [
     ...events.map((event) => ({ at: event.at, text: titleOf(event), isTold: true })),

@@ -9,7 +9,8 @@ import type { RuntimeKind } from '../../model/plan/cluster-plan.js';
 import { passRule } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
 
-type InForce = { record: FaultRecord; timer: Timer | undefined };
+/** `at`: the time of its event. */
+type InForce = { record: FaultRecord; readonly at: number; timer: Timer | undefined };
 
 export type FaultsOptions = {
   readonly runtime: NodeRuntime;
@@ -65,10 +66,11 @@ export class Faults {
     const { runtime, clock } = this.#options;
     checkAvailable(spec, runtime.kind);
     for (const node of nodesOf(spec)) this.#options.handle(node);
+    // Programs feel the death of a node before all of it has ended.
     const at = clock.wallTime();
     if (spec.kind === 'reset') {
       for (const link of spec.links) await runtime.resetLink(link);
-      this.#tellBegun(null, spec, at);
+      this.#options.tell?.({ kind: 'fault', fault: null, spec }, at);
       return undefined;
     }
     const isOnLinks = this.#linksOf(spec).length > 0;
@@ -80,8 +82,7 @@ export class Faults {
       this.#beginning.delete(spec);
     }
     if ('node' in spec) this.forgetNode(spec.node, at);
-    const record = this.#register(spec);
-    this.#tellBegun(record.id, spec, at);
+    const record = this.#register(spec, at);
     if (!isOnLinks) return this.#healAfter(record, forMs, clock.now());
     try {
       await this.#begin(spec);
@@ -106,7 +107,7 @@ export class Faults {
       await this.#end(found.record.spec);
     } catch (error) {
       const record = { ...found.record, until: null };
-      this.#inForce.set(id, { record, timer: undefined });
+      this.#inForce.set(id, { record, at: this.#options.clock.wallTime(), timer: undefined });
       this.#options.tell?.({ kind: 'fault', fault: id, spec: record.spec });
       throw error;
     }
@@ -133,9 +134,9 @@ export class Faults {
   }
 
   /** A node was started or ended by hand, or removed: what was done to it is over, not undone. */
-  forgetNode(node: string, at?: number): void {
+  forgetNode(node: string, replacedAt?: number): void {
     for (const [id, { record }] of [...this.#inForce]) {
-      if ('node' in record.spec && record.spec.node === node) this.#drop(id, at);
+      if ('node' in record.spec && record.spec.node === node) this.#drop(id, replacedAt);
     }
   }
 
@@ -151,18 +152,13 @@ export class Faults {
     for (const { timer } of this.#inForce.values()) timer?.cancel();
   }
 
-  #register(spec: Fault): FaultRecord {
+  #register(spec: Fault, at: number): FaultRecord {
     this.#lastId += 1;
     const since = new Date(this.#options.clock.wallTime()).toISOString();
     const record = { id: this.#lastId, spec, since, until: null };
-    this.#inForce.set(record.id, { record, timer: undefined });
+    this.#inForce.set(record.id, { record, at, timer: undefined });
+    this.#options.tell?.({ kind: 'fault', fault: record.id, spec }, at);
     return record;
-  }
-
-  /** With the time of its beginning: programs feel the death of a node before all of it has ended. */
-  #tellBegun(fault: number | null, spec: Fault, at: number): void {
-    const tookMs = this.#options.clock.wallTime() - at;
-    this.#options.tell?.({ kind: 'fault', fault, spec, ...(tookMs > 0 ? { tookMs } : {}) }, at);
   }
 
   /** `begun`: when it came into force, by the clock's `now`. What somebody has healed since stays so. */
@@ -243,14 +239,14 @@ export class Faults {
     else found.record = { ...found.record, spec: { ...found.record.spec, links } };
   }
 
-  #drop(id: number, at = this.#options.clock.wallTime()): void {
+  #drop(id: number, replacedAt?: number): void {
     const found = this.#inForce.get(id);
     if (found === undefined) return;
     found.timer?.cancel();
     this.#inForce.delete(id);
-    const { spec, since } = found.record;
     // The fault that replaces it may have begun before it.
-    this.#options.tell?.({ kind: 'healed', fault: id, spec }, Math.max(at, Date.parse(since)));
+    const at = replacedAt === undefined ? undefined : Math.max(replacedAt, found.at);
+    this.#options.tell?.({ kind: 'healed', fault: id, spec: found.record.spec }, at);
   }
 }
 

@@ -1,6 +1,6 @@
 // Reads elections from the members' own logs: ours, and those of etcd 3.4. Pure.
 import { blockedLinks } from '@corral/trials/faults';
-import { inForceAt } from '../../model/news/event-times.js';
+import { doneAt } from '../../model/news/event-times.js';
 import type { ClusterEvent, ElectionStep, Happening } from '../../model/news/news.js';
 
 export type Election = Extract<Happening, { readonly kind: 'election' }> & { readonly at: number };
@@ -140,7 +140,7 @@ export function outageBegin(
   const lastWin = events.findLast((event) => event.kind === 'election' && event.at < at)?.at ?? 0;
   // A leader that is being stopped serves until it hands over.
   const earlier = events.filter((event) => {
-    const time = inForceAt(event);
+    const time = doneAt(event);
     return time > lastWin && time <= (noticed ?? at);
   });
   const healed = earlier.flatMap((event) => (event.kind === 'healed' ? [event.fault] : []));
@@ -151,7 +151,7 @@ export function outageBegin(
       silences(event, before, central) &&
       !healed.some((id) => id === event.fault),
   );
-  return fault === undefined ? noticed : inForceAt(fault);
+  return fault === undefined ? noticed : doneAt(fault);
 }
 
 /** After such a fault a leader reaches no majority. */

@@ -19,8 +19,9 @@ export class EventLog {
     return this.#kept;
   }
 
-  add(at: number, happening: Happening): ClusterEvent {
-    const event = { ...happening, id: this.#nextId, at };
+  add(at: number, happening: Happening, tookMs?: number): ClusterEvent {
+    const took = tookMs === undefined ? {} : { tookMs };
+    const event = { ...happening, id: this.#nextId, at, ...took };
     this.#nextId += 1;
     this.#kept.push(event);
     // Rarely, since all that are kept are copied.

@@ -8,7 +8,7 @@ import { isElecting } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { electionsOf, outageBegin, readSteps } from './elections.js';
 import { EventLog, inOrderOfTime, newsInOrder } from './event-log.js';
-import { inForceAt } from '../../model/news/event-times.js';
+import { doneAt } from '../../model/news/event-times.js';
 import type { ClusterEvent, ClusterNews, Happening, Past } from '../../model/news/news.js';
 import { ratesOf, readCounters } from './rates.js';
 import type { Counters } from './rates.js';
@@ -72,8 +72,10 @@ export class Observer {
   }
 
   /** Something was done to the cluster, which may move for a while. `at`: when it began. */
-  tell(happening: Happening, at = this.#clock.wallTime()): void {
-    this.log.add(at, happening);
+  tell(happening: Happening, at?: number): void {
+    const now = this.#clock.wallTime();
+    if (at === undefined || at >= now) this.log.add(now, happening);
+    else this.log.add(at, happening, now - at);
     this.#movingUntil = this.#clock.now() + movingMs;
     this.#wake();
   }
@@ -257,8 +259,7 @@ function isMeant(
       'node' in event.spec &&
       event.spec.node === node,
   );
-  if (ofFaults?.kind === 'fault' && state !== 'running' && inForceAt(ofFaults) >= since)
-    return true;
+  if (ofFaults?.kind === 'fault' && state !== 'running' && doneAt(ofFaults) >= since) return true;
   return events.some((event) => {
     if (event.at < since) return false;
     if (event.kind === 'order' && event.node === node) {

@@ -16,14 +16,8 @@ export type ElectionStep = {
 };
 
 export type Happening =
-  | {
-      readonly kind: 'fault';
-      /** Its number, as in FaultRecord; null for one that is over at once. */
-      readonly fault: number | null;
-      readonly spec: Fault;
-      /** How long it took to come into force, where it is told only then. */
-      readonly tookMs?: number;
-    }
+  /** `fault` is its number, as in FaultRecord; null for one that is over at once. */
+  | { readonly kind: 'fault'; readonly fault: number | null; readonly spec: Fault }
   | { readonly kind: 'healed'; readonly fault: number; readonly spec: Fault }
   /** Done on purpose, without being a fault. */
   | { readonly kind: 'order'; readonly node: string; readonly action: NodeAction }
@@ -57,6 +51,8 @@ export type ClusterEvent = Happening & {
   readonly id: number;
   /** When it happened, or began: milliseconds since 1970. */
   readonly at: number;
+  /** From `at` until it was done, for events that are told only then, such as the end of a node. */
+  readonly tookMs?: number;
 };
 
 /** Events by their numbers; not whole where some are not kept any more. */

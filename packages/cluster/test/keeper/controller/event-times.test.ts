@@ -6,6 +6,7 @@ import { Controller } from '../../../src/keeper/controller/controller.js';
 import { endedWell } from '../../../src/model/runtime/runtime.js';
 import { MemoryRuntime } from '../../support/memory-runtime.js';
 import { planOf } from '../../support/plan.js';
+import { serve } from '../../support/serve.js';
 
 async function world() {
   const runtime = new MemoryRuntime();
@@ -26,7 +27,7 @@ async function world() {
   return { runtime, clock, controller, told, node };
 }
 
-it('a fault of a node is told with its beginning, and with the time that it took', async () => {
+it('a fault of a node is told with its beginning', async () => {
   const { controller, clock, told, node } = await world();
 
   const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
@@ -34,7 +35,7 @@ it('a fault of a node is told with its beginning, and with the time that it took
   node.release(endedWell);
   await stopping;
 
-  expect(told).toMatchObject([{ kind: 'fault', at: 1_000, tookMs: 300 }]);
+  expect(told).toMatchObject([{ kind: 'fault', at: 1_000 }]);
 });
 
 it.each([
@@ -46,7 +47,7 @@ it.each([
 
   await Promise.all([controller.inject(spec, 0), clock.advance(40)]);
 
-  expect(told).toMatchObject([{ kind: 'fault', at: 1_000, tookMs: 40 }]);
+  expect(told).toMatchObject([{ kind: 'fault', at: 1_000 }]);
 });
 
 it('a fault that another one replaces ends when that begins', async () => {
@@ -80,6 +81,45 @@ it('no fault ends before it has begun, although an earlier one replaces it', asy
     { kind: 'fault', fault: 1, at: 1_100 },
     { kind: 'healed', fault: 1, at: 1_100 },
     { kind: 'fault', fault: 2, at: 1_000 },
+  ]);
+});
+
+it('nor does one end before it has come back, when its node did not start', async () => {
+  const { controller, clock, told, node } = await world();
+  await controller.inject({ kind: 'kill', node: 'w1' }, 0);
+  node.startError = new Error('stopped while it started');
+
+  const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
+  await clock.advance(100);
+  await expect(controller.heal({ id: 1 })).rejects.toThrow('while it started');
+  await clock.advance(200);
+  node.release(endedWell);
+  await stopping;
+
+  expect(told.slice(2)).toMatchObject([
+    { kind: 'fault', fault: 1, at: 1_100 },
+    { kind: 'healed', fault: 1, at: 1_100 },
+    { kind: 'fault', fault: 2, at: 1_000 },
+  ]);
+});
+
+it('a new node is told with its beginning', async () => {
+  const { controller, runtime, clock, told } = await world();
+  const { url } = await serve((_request, response) => {
+    void clock.advance(300).then(() => response.end('{"action":"set","node":{"key":"/a"}}'));
+  });
+  const create = runtime.create.bind(runtime);
+  runtime.create = (plan) => {
+    const node = create(plan);
+    node.clientUrls.push(url);
+    return node;
+  };
+
+  await controller.addNode('worker');
+
+  expect(clock.wallTime()).toBeGreaterThan(1_000);
+  expect(told).toEqual([
+    { kind: 'member', node: 'w2', role: 'worker', change: 'added', at: 1_000 },
   ]);
 });
 

@@ -177,6 +177,15 @@ describe('an outage', () => {
     expect(outageBegin(election, [paused, healed], central)).toBe(at(1_020));
   });
 
+  it('begins with a fault that another one is still replacing', () => {
+    const spec = { kind: 'pause', node: 'n1' } as const;
+    const slow = { at: at(1_010), tookMs: 400 };
+    const healed = { kind: 'healed', fault: 1, spec, id: 2, ...slow } as const;
+    const killed = { ...event({ kind: 'kill', node: 'n1' }), fault: 2, id: 3, ...slow };
+
+    expect(outageBegin(election, [event(spec), healed, killed], central)).toBe(at(1_000));
+  });
+
   it('begins when too few follow the leader', () => {
     const losses = [500, 1_020, 1_030].map((ms) => ({ ...steps[0]!, at: at(ms) }));
 

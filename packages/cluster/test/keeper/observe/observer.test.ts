@@ -162,12 +162,12 @@ describe('an observer', () => {
     const release = world.hold();
     await world.clock.advance(1_000);
     const spec = { kind: 'stop', node: 'n2' } as const;
-    world.observer.tell({ kind: 'fault', fault: 1, spec, tookMs: 61_000 }, began);
+    world.observer.tell({ kind: 'fault', fault: 1, spec }, began);
     release();
     await world.clock.advance(1_000);
 
     expect(world.observer.log.all.filter(({ kind }) => kind !== 'election')).toMatchObject([
-      { kind: 'fault', at: began },
+      { kind: 'fault', at: began, tookMs: 61_000 },
     ]);
     leave();
   });

@@ -1,6 +1,6 @@
 // Events as lanes over time: who led, what was broken from when to when, and what else changed. Pure.
 import type { ClusterEvent, ElectionStep } from '@corral/cluster';
-import { faultTitle, titleOf } from '@corral/cluster/words';
+import { doneAt, faultTitle, titleOf } from '@corral/cluster/words';
 import { duration } from '../words/time.js';
 import type { Stretch } from './stretch.js';
 
@@ -73,7 +73,7 @@ function leadership(
   if (!hasLeader && last !== undefined) {
     // The last thing that was done has taken it away; no election tells so yet.
     const done = events.findLast(({ kind }) => ['fault', 'order', 'node'].includes(kind));
-    const from = Math.max(last.from, done?.at ?? 0);
+    const from = Math.max(last.from, done === undefined ? 0 : doneAt(done));
     leaders[leaders.length - 1] = { ...last, to: from };
     gaps.push({ from, to: Infinity, look: 'gap', text: 'writes wait', event: -1 });
   }

@@ -6,7 +6,7 @@ import { duration } from './time.js';
 
 export type Election = Extract<ClusterEvent, { readonly kind: 'election' }>;
 
-/** A failover in sentences. `events` are all that is known, by their number. */
+/** A failover in sentences. `events` are all that is known, by their time. */
 export function storyOf(election: Election, events: readonly ClusterEvent[]): string {
   const { leader, before, waitedMs, term, steps } = election;
   const cause = causeOf(election, events);
@@ -29,12 +29,12 @@ export function storyOf(election: Election, events: readonly ClusterEvent[]): st
 
 /** The last thing that took the former leader from the others; undefined where nothing is known. */
 export function causeOf(
-  { id, before, steps, at }: Election,
+  { before, steps, at }: Election,
   events: readonly ClusterEvent[],
 ): ClusterEvent | undefined {
   if (before === null) return undefined;
   const noticed = steps.find(({ did }) => did === 'lost-leader')?.at ?? at;
-  for (let i = indexOf(events, id) - 1; i >= 0; i -= 1) {
+  for (let i = countUpTo(events, at) - 1; i >= 0; i -= 1) {
     const event = events[i];
     if (event === undefined) return undefined;
     if (event.kind === 'election' && event.at < at) return undefined;
@@ -96,12 +96,12 @@ function candidates(steps: readonly ElectionStep[], leader: string): string {
     .join('; ');
 }
 
-/** By bisection: events have growing numbers. */
-function indexOf(events: readonly ClusterEvent[], id: number): number {
+/** By bisection: events are in the order of time. */
+function countUpTo(events: readonly ClusterEvent[], time: number): number {
   let [low, high] = [0, events.length];
   while (low < high) {
     const middle = (low + high) >> 1;
-    if ((events[middle]?.id ?? 0) < id) low = middle + 1;
+    if ((events[middle]?.at ?? 0) <= time) low = middle + 1;
     else high = middle;
   }
   return low;
