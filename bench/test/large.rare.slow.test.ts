@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import type { Figure } from '../src/row.js';
 import { largeRows } from '../src/rows/large.js';
 import { corralOf } from '../src/trio.js';
 import type { Side } from '../src/trio.js';
@@ -23,41 +22,28 @@ beforeAll(() => {
   execFileSync(process.execPath, [compiler, '-b', project], { stdio: 'inherit' });
 });
 
-async function playChanges(say: (text: string) => void): Promise<readonly Figure[]> {
-  const row = largeRows.find(({ id }) => id === 'v3-large-changes');
-  const folder = mkdtempSync(join(tmpdir(), 'corral-bench-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 9 }));
-  return await row!.play({
-    sides: [corralOf('one', repository), withoutV2],
-    folder,
-    rounds: 1,
-    seconds: 0.1,
-    scale: 0.001,
-    say,
-    shared: () => Promise.reject(new Error('they are not to be shared')),
-  });
-}
-
 it.runIf(hasH2load)(
-  'both sides get as many large transactions, however quick they are and however long a turn is',
+  'a large row gives both sides the same work, and has a figure for each request and for those who ask meanwhile',
   async () => {
+    const row = largeRows.find(({ id }) => id === 'v3-large-changes');
+    const folder = mkdtempSync(join(tmpdir(), 'corral-bench-'));
+    onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 9 }));
     const said: string[] = [];
 
-    await playChanges((text) => said.push(text));
+    const figures = await row!.play({
+      sides: [corralOf('one', repository), withoutV2],
+      folder,
+      rounds: 1,
+      seconds: 0.1,
+      scale: 0.001,
+      say: (text) => said.push(text),
+      shared: () => Promise.reject(new Error('they are not to be shared')),
+    });
 
     expect(said.flatMap((text) => /^\w+: transaction .*: \d+ x/.exec(text) ?? [])).toEqual([
       'one: transaction of 10,000 operations: 30 x',
       'other: transaction of 10,000 operations: 30 x',
     ]);
-  },
-  180_000,
-);
-
-it.runIf(hasH2load)(
-  'a large row has a figure for each request, and for those who ask meanwhile',
-  async () => {
-    const figures = await playChanges(() => undefined);
-
     const found = new Map(figures.map(({ what, values }) => [what, values]));
     expect(found.get('snapshot for a new member')).toEqual([
       [expect.any(Number)],
