@@ -1,6 +1,6 @@
 // Events of a cluster, as lines between those of its logs.
 import type { Cluster, ClusterEvent, LogLine } from '@corral/cluster';
-import { faultStory, healStory, lastIdOf, titleOf } from '@corral/cluster/words';
+import { faultStory, healStory, inOrderOfTime, lastIdOf, titleOf } from '@corral/cluster/words';
 import { isCode, systemClock } from '@corral/kit';
 
 /** Its node is the mark `--`, its text JSON, as lines of our programs are. */
@@ -60,9 +60,8 @@ export class LogEvents {
   }
 }
 
-/** By their time: an election is known after it, when members tell of it. */
 function linesOf(events: readonly ClusterEvent[]): readonly EventLine[] {
-  return events.toSorted((a, b) => a.at - b.at).map(lineOf);
+  return inOrderOfTime(events).map(lineOf);
 }
 
 function lineOf(event: ClusterEvent): EventLine {

@@ -1,4 +1,5 @@
 // The last events of a cluster, by which a watcher that was away catches up.
+import { inOrderOfTime } from '../../model/news/event-times.js';
 import type { ClusterEvent, ClusterNews, Happening, Past } from '../../model/news/news.js';
 
 const keptMax = 10_000;
@@ -53,12 +54,7 @@ export class EventLog {
   }
 }
 
-/** Events get their numbers when they are known: a fault when it is in force, an election when somebody looks. */
-export function inOrderOfTime(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
-  return events.toSorted((a, b) => a.at - b.at || a.id - b.id);
-}
-
-/** The same for a reader that may break off, and asks for what came after a number then. */
+/** In the order of time, for a reader that may break off, and asks for what came after a number then. */
 export function newsInOrder(events: readonly ClusterEvent[]): readonly ClusterNews[] {
   let behind = Infinity;
   const news = inOrderOfTime(events)

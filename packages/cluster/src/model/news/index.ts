@@ -1,5 +1,5 @@
 // Events of a cluster in words, also for programs that run in a browser: pure functions, nothing of Node.
-export { doneAt, lastIdOf } from './event-times.js';
+export { doneAt, inOrderOfTime, lastIdOf } from './event-times.js';
 export { orderStory, sentence, titleOf } from './event-words.js';
 export {
   effectOf,

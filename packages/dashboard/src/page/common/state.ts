@@ -1,5 +1,6 @@
 // All that the page knows, as signals: the stream of news writes them, and whatever is drawn reads them.
 import type { ClusterEvent, ClusterNews, Rates } from '@corral/cluster';
+import { inOrderOfTime } from '@corral/cluster/words';
 import { batch, signal } from '@preact/signals';
 import type { Standing } from '../../server/wire.js';
 
@@ -36,8 +37,7 @@ export function takeNews(news: readonly ClusterNews[]): void {
       }
     }
     if (newEvents.length > 0) {
-      const all = [...events.value, ...newEvents].sort((a, b) => a.at - b.at || a.id - b.id);
-      events.value = all.slice(-eventsMax);
+      events.value = inOrderOfTime([...events.value, ...newEvents]).slice(-eventsMax);
     }
     if (newRates.length > 0) rates.value = [...rates.value, ...newRates].slice(-ratesMax);
   });
