@@ -15,6 +15,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { judge, reasonOf } from '../src/check/verdict.js';
 import { workloadNames, workloads } from '../src/check/workloads.js';
 import { storeApis } from '../src/store/store-apis.js';
+import { enter } from '../src/store/v3-lock.js';
 import { Watchers } from '../src/workload/watchers.js';
 import { Workload } from '../src/workload/workload.js';
 import { FakeGateway } from './support/fake-gateway.js';
@@ -108,6 +109,17 @@ describe('clients of the v3 API', () => {
       expect(judge(await load.stop())).toMatchObject({ verdict: 'passed', lost: [] });
     },
   );
+});
+
+it('the stand-in, like etcd, takes no key for a lease that has ended, and gives no number twice', async () => {
+  const store = await FakeGateway.start();
+  const { etcd3 } = storeApis.v3.connect({ endpoints: [store.url] });
+  const { id } = await etcd3.call('leaseGrant', { ttl: 60 });
+  await etcd3.call('leaseRevoke', { id });
+
+  await expect(enter(etcd3, '/lock', id)).rejects.toThrow('requested lease not found');
+  expect(store.keys.size).toBe(0);
+  expect((await etcd3.call('leaseGrant', { ttl: 60 })).id).not.toBe(id);
 });
 
 it.each([

@@ -47,6 +47,7 @@ export class FakeGateway {
   /** Watchers that come now miss the next change. */
   isDeaf = false;
   readonly #leases = new Map<string, Lease>();
+  #grants = 0;
   readonly #events: { readonly revision: number; readonly event: object }[] = [];
   readonly #watchers = new Set<() => void>();
   revision = 1;
@@ -83,6 +84,10 @@ export class FakeGateway {
     const isWrite = operation !== 'range';
     if (isWrite && this.mood === 'mute-before') return void request.socket.destroy();
     if (isWrite && this.mood === 'leaderless') return void response.writeHead(503).end('{}');
+    if (this.#namesEndedLease(message)) {
+      const error = 'etcdserver: requested lease not found';
+      return void response.writeHead(404).end(JSON.stringify({ error, code: 5, message: error }));
+    }
     const before = new Map(this.keys);
     const answer = this.#do(operation, message);
     if (isWrite && this.mood === 'mute-after') return void request.socket.destroy();
@@ -104,7 +109,8 @@ export class FakeGateway {
         return this.#delete(message.key) ? { deleted: '1', prev_kvs } : {};
       }
       case 'grant': {
-        const ID = String(this.#leases.size + 1);
+        this.#grants += 1;
+        const ID = String(this.#grants);
         const ttlMs = Number(message.TTL) * 1_000;
         this.#leases.set(ID, { ttlMs, endsAt: Infinity });
         return this.#renew({ ...message, ID });
@@ -113,10 +119,9 @@ export class FakeGateway {
         this.#end(message.ID ?? '');
         return {};
       default: {
-        const succeeded = (message.compare ?? []).every((one) => this.#holds(one));
+        const { succeeded, steps } = this.#branchOf(message);
         const { revision } = this;
-        const steps = (succeeded ? message.success : message.failure) ?? [];
-        const responses = steps.flatMap(Object.entries<Message>).map(([name, inner]) => {
+        const responses = steps.map(([name, inner]) => {
           // All changes of a transaction have one revision.
           const made = this.revision;
           this.revision = revision;
@@ -127,6 +132,17 @@ export class FakeGateway {
         return succeeded ? { succeeded, responses } : { responses };
       }
     }
+  }
+
+  #branchOf({ compare = [], success = [], failure = [] }: Message) {
+    const succeeded = compare.every((one) => this.#holds(one));
+    return { succeeded, steps: (succeeded ? success : failure).flatMap(Object.entries<Message>) };
+  }
+
+  /** Its key would stay for ever. */
+  #namesEndedLease(message: Message): boolean {
+    const all = [message, ...this.#branchOf(message).steps.map(([, inner]) => inner)];
+    return all.some(({ lease }) => lease !== undefined && !this.#leases.has(lease));
   }
 
   #renew({ ID = '' }: Message): object {
