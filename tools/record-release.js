@@ -8,5 +8,8 @@ if (name === undefined) {
   process.stderr.write('usage: node tools/record-release.js NAME [FOLDER]\n');
   process.exit(2);
 }
-const { module } = await runnerImport(join(import.meta.dirname, 'released/contract.ts'));
+// Node 20 has no `using`.
+const { module } = await runnerImport(join(import.meta.dirname, 'released/contract.ts'), {
+  oxc: { target: 'node20' },
+});
 process.stdout.write(`${await module.recordContract(root, name)}\n`);

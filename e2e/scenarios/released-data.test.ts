@@ -1,7 +1,7 @@
 // Programs of today open the data that a release stored, whole.
 import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { member, serve } from '../support/serve.js';
 
 const top = join(import.meta.dirname, '../..');
-const releases = ['697853d', '1d3751a6', 'd0acffe8'] as const;
+const releases = ['697853d', '1d3751a6', 'd0acffe8', '745b3ee7'] as const;
 type Release = (typeof releases)[number];
 
 /** A copy of one of the folders that the release stored. */
@@ -103,6 +103,7 @@ const etcdctl = async (url: string, ...words: string[]): Promise<string> => {
 describe.each([
   ['1d3751a6', '4a356d7ea8aeb856'],
   ['d0acffe8', '4a4d1f76f7cae856'],
+  ['745b3ee7', '614e338d30af33ad'],
 ] as const)('data of %s for the v3 API', (release, lease) => {
   const keysOf = (text: string): unknown => (JSON.parse(text) as { readonly kvs: unknown }).kvs;
   const told = (what: string): unknown =>
@@ -123,9 +124,7 @@ describe.each([
   });
 });
 
-describe('data of d0acffe8 for both APIs', () => {
-  const release = 'd0acffe8';
-
+describe.each(['d0acffe8', '745b3ee7'] as const)('data of %s for both APIs', (release) => {
   it('a member has the v2 keys beside those of v3', async () => {
     const url = await member(stored(release, 'v3'), '--enable-v3');
 
@@ -174,6 +173,26 @@ describe('data of 1d3751a6 with fleet', () => {
       /kept\.service.*running/.test(await corral('fleetctl', '-n', 'kept3', 'list-units')) ||
       undefined;
     await poll(units, { clock: systemClock, what: 'the unit of fleet', timeoutMs: 60_000 });
+  });
+});
+
+describe('corral-try.json of 745b3ee7', () => {
+  it('still accepts its finding', async () => {
+    const project = mkdtempSync(join(tmpdir(), 'corral-stored-'));
+    onTestFinished(() => rmSync(project, { recursive: true, force: true }));
+    cpSync(join(top, 'examples/jobs/node'), project, { recursive: true });
+    cpSync(join(top, 'e2e/released/745b3ee7-corral-try.json'), join(project, 'corral-try.json'));
+    writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
+    symlinkSync(join(top, 'node_modules'), join(project, 'node_modules'));
+    const id = 'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost';
+
+    const { stdout } = await promisify(execFile)(
+      join(top, 'packages/cli/bin/corral'),
+      ['try', '--only', id, '-o', 'json', '--', 'node', '--test', 'jobs.test.js'],
+      { cwd: project, env: { ...process.env, CORRAL_HOME: project, CORRAL_RUNTIME: 'process' } },
+    );
+
+    expect(JSON.parse(stdout)).toMatchObject({ findings: [{ id, isAccepted: true }] });
   });
 });
 
