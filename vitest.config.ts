@@ -2,13 +2,14 @@
 // export condition, so unit tests need no build.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defaultServerConditions } from 'vite';
 import { defineConfig } from 'vitest/config';
 import type { TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer } from 'vitest/node';
 import type { TestSpecification } from 'vitest/node';
+import { packageNames } from './packages/kit/src/bundle/package-names.js';
 import './tools/temporary-of-tests.js';
 import { testsOfOtherTurns } from './tools/tests-of-turn.js';
 
@@ -43,7 +44,7 @@ const usual = {
 
 /** Kept modules know where others lay, which manifests decide. */
 const manifests = createHash('sha256');
-for (const name of readdirSync(new URL('./packages', import.meta.url))) {
+for (const name of packageNames(import.meta.dirname)) {
   manifests.update(readFileSync(new URL(`./packages/${name}/package.json`, import.meta.url)));
 }
 const moduleCache = `.cache/modules/${manifests.digest('hex').slice(0, 16)}`;

@@ -6,12 +6,13 @@
 //
 // The sources are a copy, of which one line is changed for every run.
 import { spawn, execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { EtcdClient } from '@corral/etcd-client';
+import { packageNames } from '@corral/kit';
 
 const { values } = parseArgs({
   options: {
@@ -63,7 +64,7 @@ function run(...words) {
 }
 
 function copyTree() {
-  for (const name of readdirSync(join(repository, 'packages'))) {
+  for (const name of packageNames(repository)) {
     for (const part of ['src', 'package.json']) {
       const path = join('packages', name, part);
       cpSync(join(repository, path), join(tree, path), { recursive: true });

@@ -1,7 +1,7 @@
 // Removes build output of our own packages only (never below node_modules).
 import { readdirSync, rmSync } from 'node:fs';
 
-for (const name of readdirSync('packages')) {
+for (const name of readdirSync('packages').filter((entry) => entry !== 'README.md')) {
   rmSync(`packages/${name}/dist`, { recursive: true, force: true });
   rmSync(`packages/${name}/dist-test`, { recursive: true, force: true });
 }

@@ -1,8 +1,9 @@
 // House rules that a walk over the tracked files can check. Rules that need types or the syntax
 // tree are in .oxlintrc.json.
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
+import { packageNames } from '@corral/kit';
 import { neededNode } from '@corral/kit/needed-node';
 import { describe, expect, it } from 'vitest';
 import { circles, folderImports, importsOf } from './import-circles.js';
@@ -14,7 +15,7 @@ const tracked = execFileSync('git', ['ls-files', '--cached', '--others', '--excl
 })
   .split('\n')
   .filter((path) => path !== '' && existsSync(join(root, path)));
-const packages = readdirSync(join(root, 'packages'));
+const packages = packageNames(root);
 const sources = tracked.filter((path) => /\.tsx?$/.test(path));
 const production = sources.filter((path) => /^packages\/[^/]+\/src\//.test(path));
 const tests = sources.filter((path) => /\/test\/|^e2e\/|^tools\//.test(path));

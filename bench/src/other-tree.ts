@@ -1,8 +1,9 @@
 // Another commit of this repository, built beside it: what a change costs is measured against its parent
 // in the same run.
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { packageNames } from '@corral/kit';
 
 const ownRepository = join(import.meta.dirname, '../..');
 
@@ -25,10 +26,7 @@ export function buildCommit(commit: string, folder: string, repository = ownRepo
 
 /** It is quicker than an installation, and needs no registry. */
 function copyInstalled(repository: string, folder: string): void {
-  const places = [
-    '.',
-    ...readdirSync(join(repository, 'packages')).map((name) => `packages/${name}`),
-  ];
+  const places = ['.', ...packageNames(repository).map((name) => `packages/${name}`)];
   for (const place of places) {
     const installed = join(repository, place, 'node_modules');
     // Links to our own packages are relative: in the copy they lead to that commit's.

@@ -1,16 +1,9 @@
 // A copy of this repository's sources that a test may change: what a person does in an editor.
-import {
-  cpSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findTree } from '@corral/cluster/dev';
+import { packageNames } from '@corral/kit';
 
 const repository = findTree(import.meta.dirname);
 
@@ -18,7 +11,7 @@ export class TreeCopy {
   readonly folder = mkdtempSync(join(tmpdir(), 'corral-tree-'));
 
   constructor() {
-    for (const name of readdirSync(join(repository, 'packages'))) {
+    for (const name of packageNames(repository)) {
       for (const part of ['src', 'package.json']) {
         const path = join('packages', name, part);
         cpSync(join(repository, path), join(this.folder, path), { recursive: true });

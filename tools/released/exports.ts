@@ -1,6 +1,7 @@
 // What the packages export: names by entry, and whether each is a value or a type.
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { packageNames } from '@corral/kit';
 import { API, ModuleKind, ScriptTarget, SymbolFlags } from 'typescript/sync';
 
 type Kind = 'value' | 'type';
@@ -13,7 +14,7 @@ type Manifest = {
 /** Of the sources below `root`; an entry is "@corral/kit/testing". */
 export function listExports(root: string): Exports {
   const entries = new Map(
-    readdirSync(join(root, 'packages')).flatMap((folder): [string, string][] => {
+    packageNames(root).flatMap((folder): [string, string][] => {
       const place = join(root, 'packages', folder);
       const text = readFileSync(join(place, 'package.json'), 'utf8');
       const { name, exports = {} } = JSON.parse(text) as Manifest;

@@ -1,14 +1,15 @@
 // What the programs take on their command lines, as their help tells it.
 import { execFile } from 'node:child_process';
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { packageNames } from '@corral/kit';
 
 /** By command, such as "corral check run": its flags. */
 export type Programs = Readonly<Record<string, readonly string[]>>;
 
 /** Of the built programs below `root`. `known` are asked for, too, where no help names them. */
 export async function listPrograms(root: string, known: readonly string[] = []): Promise<Programs> {
-  const bins = readdirSync(join(root, 'packages')).flatMap((folder) => {
+  const bins = packageNames(root).flatMap((folder) => {
     const place = join(root, 'packages', folder);
     const text = readFileSync(join(place, 'package.json'), 'utf8');
     const { bin = {} } = JSON.parse(text) as { readonly bin?: Record<string, string> };

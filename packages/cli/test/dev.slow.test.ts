@@ -1,8 +1,9 @@
 // corral dev on one small cluster: what it says, what it refuses, watching, and the way back. Sources
 // are a small tree of their own, whose programs are the real ones with another version. Where nothing has
 // to start anew, the program is etcdctl: a node starts the store again for each change of it.
-import { cpSync, mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { packageNames } from '@corral/kit';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { asProcess, inProcess, newHome } from './run.js';
 import type { Ran } from './run.js';
@@ -18,7 +19,7 @@ const corral = (...words: readonly string[]): Promise<Ran> => inProcess(words, {
 const urls = new Map<string, string>();
 
 function copyTree(): void {
-  for (const name of readdirSync(join(repository, 'packages'))) {
+  for (const name of packageNames(repository)) {
     mkdirSync(join(tree, 'packages', name), { recursive: true });
     for (const part of ['src', 'package.json']) {
       const path = join('packages', name, part);

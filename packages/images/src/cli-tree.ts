@@ -2,6 +2,7 @@
 // they run, and what images are named by, so that `corral` in it finds the node image of this tree.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { packageNames } from '@corral/kit';
 import { bundlers, filesBelow, isPackage } from './sources.js';
 import type { SourceFile } from './sources.js';
 
@@ -33,7 +34,7 @@ export function cliTree(folder: string): {
     files.push(...wantedBelow(folder, path));
   }
   const links: TreeLink[] = [];
-  for (const name of readdirSync(join(folder, 'packages')).sort()) {
+  for (const name of packageNames(folder)) {
     for (const part of ['package.json', 'bin', 'dist']) {
       const path = `packages/${name}/${part}`;
       if (existsSync(join(folder, path))) files.push(...wantedBelow(folder, path));

@@ -1,16 +1,9 @@
 // An installation of Corral as small as images can be made of: the real docker/ folder, and compiled
 // packages of one file each. Gone when the scope ends.
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { packageNames } from '@corral/kit';
 import { bundlers, installationFolder } from '../src/sources.js';
 
 export function smallInstallation(): {
@@ -44,7 +37,7 @@ export function smallInstallation(): {
   put('packages/cli/node_modules/yaml/index.js', 'another yaml');
   put('packages/cli/bin/corral.js', '#!/usr/bin/env node\n');
   const packages = join(installationFolder(), 'packages');
-  for (const name of readdirSync(packages)) {
+  for (const name of packageNames(installationFolder())) {
     put(
       `packages/${name}/package.json`,
       readFileSync(join(packages, name, 'package.json'), 'utf8'),

@@ -130,3 +130,4 @@ export {
 // Corral's own programs
 export { componentImages, componentNames, ownPrograms, programsAt } from './bundle/own-programs.js';
 export type { OwnProgram, Renewal } from './bundle/own-programs.js';
+export { packageNames } from './bundle/package-names.js';

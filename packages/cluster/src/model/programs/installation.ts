@@ -1,8 +1,8 @@
 // Where the parts of this installation lie: in a clone as git has them, in the package `corral` beside
 // this very file. Nothing else looks for its own place.
-import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { ClusterError, ownPrograms, programsAt, shellWord } from '@corral/kit';
+import { ClusterError, ownPrograms, packageNames, programsAt, shellWord } from '@corral/kit';
 import type { Environment } from '../runtime/provider.js';
 
 const names = programsAt('everywhere');
@@ -109,13 +109,13 @@ function findClone(from: string): Installation {
     doors: join(packages, 'cluster', 'dist', 'nodes', 'doors', 'doors.worker.js'),
     standIn: join(packages, 'kubernetes', 'dist', 'envtest', 'stand-in-main.js'),
     etcd: join(packages, 'kv-raft', 'bin', 'etcd.js'),
-    marks: () => (folder === undefined ? [] : buildMarks(join(folder, 'packages'))),
+    marks: () => (folder === undefined ? [] : buildMarks(folder)),
   };
 }
 
 /** The compiler's own notes: programs load modules of many packages. */
-function buildMarks(packages: string): readonly string[] {
-  return readdirSync(packages).map((name) => join(packages, name, 'dist', '.tsbuildinfo'));
+function buildMarks(tree: string): readonly string[] {
+  return packageNames(tree).map((name) => join(tree, 'packages', name, 'dist', '.tsbuildinfo'));
 }
 
 /** A bin of a clone is a stub that loads what the build makes. */
