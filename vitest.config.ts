@@ -11,15 +11,12 @@ import { BaseSequencer } from 'vitest/node';
 import type { TestSpecification } from 'vitest/node';
 import { packageNames } from './packages/kit/src/bundle/package-names.js';
 import './tools/temporary-of-tests.js';
-import { testsOfOtherTurns } from './tools/tests-of-turn.js';
 
-/** Which part `tools/test.js` asks for; all without it. */
+/** Which part `tools/test.js` or nx asks for: quick, others, e2e or all. */
 const part = process.env['CORRAL_TESTS'] ?? 'all';
 /** Programs and tests run on the sources of our packages. */
 const ssr = { resolve: { conditions: ['@corral/source', ...defaultServerConditions] } };
-const turn = process.env['CORRAL_TEST_TURN'];
-const ofOtherTurns = turn === undefined ? [] : testsOfOtherTurns(Number(turn));
-const excludedFromSearch = ['**/node_modules/**', '**/dist/**', '**/dist-test/**', ...ofOtherTurns];
+const excludedFromSearch = ['**/node_modules/**', '**/dist/**', '**/dist-test/**'];
 /** Tests that start programs, need some on the machine, or take longer than a few seconds. */
 const slow = '**/*.slow.test.ts';
 /** Tests that change their process or replace modules. */
@@ -134,14 +131,21 @@ const others = (): TestProjectInlineConfiguration[] => [
   }),
 ];
 
+function projectsOfPart(): TestProjectInlineConfiguration[] {
+  if (part === 'quick') return quick();
+  if (part === 'others') return others();
+  const all = [...quick(), ...others()];
+  return part === 'e2e' ? all.filter(({ test }) => test?.include?.[0]?.startsWith('e2e/')) : all;
+}
+
 export default defineConfig({
   test: {
-    reporters: ['default', ['./tools/closing-line-reporter.js', { ofOtherTurns }]],
+    reporters: ['default', './tools/closing-line-reporter.js'],
     // A module that many projects load is compiled once. They share it since they have one root.
     experimental: { fsModuleCache: true, fsModuleCachePath: moduleCache },
     // Most tests wait for other processes or for time, and leave a core idle now and then.
     maxWorkers: availableParallelism() + 2,
     sequence: { sequencer: LongestFirst },
-    projects: [...(part === 'others' ? [] : quick()), ...(part === 'quick' ? [] : others())],
+    projects: projectsOfPart(),
   },
 });

@@ -1,5 +1,7 @@
 // Makes each page of ours one text, with a script and a style that a Content-Security-Policy can name. As a
 // module it goes into every bundle that has its server. Part of `npm run build`.
+//
+//   node tools/bundle-page.js [PACKAGE...]
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -8,11 +10,14 @@ import { rolldown } from 'rolldown';
 
 const packages = join(import.meta.dirname, '../packages');
 
-await bundlePage('validator');
-await bundlePage('dashboard', ['uplot/dist/uPlot.min.css']);
+/** The packages that have a page, with the styles of the libraries that it uses. */
+const pages = { validator: [], dashboard: ['uplot/dist/uPlot.min.css'] };
 
-/** `styles` are those of libraries that the page uses. */
-async function bundlePage(name, styles = []) {
+const named = process.argv.slice(2);
+for (const name of named.length > 0 ? named : Object.keys(pages))
+  await bundlePage(name, pages[name]);
+
+async function bundlePage(name, styles) {
   const home = join(packages, name);
   const source = (file) => readFileSync(join(home, 'src/page', file), 'utf8');
   const { resolve } = createRequire(join(home, 'package.json'));

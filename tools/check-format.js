@@ -1,7 +1,7 @@
 // Checks that all files look as Prettier writes them. oxfmt is much quicker, and lays out almost all of them alike;
 // only what it would change is shown to Prettier itself.
 //
-//   node tools/check-format.js
+//   node tools/check-format.js [DIRECTORY]
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 
@@ -13,7 +13,8 @@ function run(program, words, stdout) {
   return spawnSync(process.execPath, command, { cwd: root, encoding: 'utf8', stdio });
 }
 
-const quick = ['-c', '.prettierrc.json', '--list-different', '.'];
+const [directory = '.'] = process.argv.slice(2);
+const quick = ['-c', '.prettierrc.json', '--list-different', directory];
 const { status, stdout } = run('oxfmt/bin/oxfmt', quick, 'pipe');
 const doubtful = stdout.split('\n').filter((path) => path !== '');
 // 1: some differ; more: some cannot be read.

@@ -13,11 +13,7 @@ export default class ClosingLineReporter {
   #reasons = new Set();
   #result = { passed: 0, failed: 0, skipped: 0, proven: [] };
 
-  constructor({ ofOtherTurns = [] } = {}) {
-    if (ofOtherTurns.length > 0) {
-      const names = ofOtherTurns.map((file) => file.replace(/^.*?([^/]+\/[^/.]+)\.[^/]*$/, '$1'));
-      this.#reasons.add(`tested with other commits: ${names.join(', ')}`);
-    }
+  constructor() {
     const file = process.env['CORRAL_TEST_RESULTS'];
     // No run that a test starts has its place there.
     delete process.env['CORRAL_TEST_RESULTS'];

@@ -3,7 +3,8 @@
 //   npm test                     the tests that start no program, and those of the main job
 //   npm run test:all             everything
 //   node tools/test.js others    what `npm test` leaves out
-//   node tools/test.js total     tells again, as one sum, what both of these gave last
+//   node tools/test.js affected  the same, in the projects that a submission affects (tools/affected.js)
+//   node tools/test.js total     tells again, as one sum, what `npm test` and the others gave last
 //   npm test -- packages/raft    more words are vitest's
 //
 // With CORRAL_IS_BUILT=yes it takes the programs as they are.
@@ -12,12 +13,14 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { chooseBase, projectDirectories } from './affected.js';
 import { closingLines, readResult, sumOf, writeResult } from './test-results.js';
 
 const root = join(import.meta.dirname, '..');
 // Its own file: a signal would end npx alone.
 const vitest = join(root, 'node_modules/vitest/vitest.mjs');
-const [part = 'quick', ...words] = process.argv.slice(2);
+const [asked = 'quick', ...words] = process.argv.slice(2);
+const part = asked === 'affected' ? 'others' : asked;
 /** @param {string} name */
 const fileOf = (name) => join(root, `.cache/tests/${name}.json`);
 
@@ -50,6 +53,24 @@ function leaveNothing() {
   process.exit(interruption === 'SIGINT' ? 130 : 143);
 }
 
+/** Filters for vitest, none for all tests, and a closing line about what they leave out. */
+function selectAffected() {
+  const base = chooseBase(root, process.env['CORRAL_CI_BASE']);
+  if (base === undefined) {
+    process.stdout.write('No base commit: running the long tests of all projects.\n');
+    return { filters: [], leftOut: [] };
+  }
+  const since = `since ${base.commit.slice(0, 8)} (${base.source})`;
+  const affected = projectDirectories(root, '--affected', `--base=${base.commit}`);
+  const others = projectDirectories(root).filter((one) => !affected.includes(one));
+  process.stdout.write(`Affected ${since}: ${affected.join(', ')}\n`);
+  return {
+    filters: affected.map((directory) => `${directory}/`),
+    leftOut:
+      others.length === 0 ? [] : [`not affected ${since}, so no long tests: ${others.join(', ')}`],
+  };
+}
+
 if (part === 'total') {
   tell(sumOf(['quick', 'others'].map(fileOf).map(readResult)), false);
 } else {
@@ -57,11 +78,13 @@ if (part === 'total') {
   // Tests of programs run the built ones, which have to be those of the present sources.
   const isBuilt =
     process.env['CORRAL_IS_BUILT'] === 'yes' || (await run('npm', ['run', '-s', 'package'])) === 0;
-  const hasPassed = isBuilt && (await run(process.execPath, [vitest, 'run', ...words])) === 0;
+  const { filters = [], leftOut = [] } = asked === 'affected' ? selectAffected() : {};
+  const hasPassed =
+    isBuilt && (await run(process.execPath, [vitest, 'run', ...filters, ...words])) === 0;
   const result = readResult(fileOf(part));
   // A run that ends before a test has failed is one failure, and so is one without a test.
-  if (result.failed === 0 && (!hasPassed || result.passed === 0))
-    writeResult(fileOf(part), { ...result, failed: 1 });
+  const failed = result.failed === 0 && (!hasPassed || result.passed === 0) ? 1 : result.failed;
+  writeResult(fileOf(part), { ...result, failed, notTested: [...result.notTested, ...leftOut] });
   tell(readResult(fileOf(part)), part === 'quick');
 }
 

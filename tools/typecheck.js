@@ -2,14 +2,18 @@
 // beside it, which nodes of a running cluster take when they start again. So each project has a twin below .cache/types
 // with the same sources and settings, whose notes and declarations stay there.
 //
-//   node tools/typecheck.js
+//   node tools/typecheck.js [DIRECTORY]    everything, or one project and what it depends on
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
 const top = join(import.meta.dirname, '..');
 const twins = join(top, '.cache/types');
-const roots = ['tsconfig.json', 'tsconfig.test.json'].map((name) => join(top, name));
+const [directory] = process.argv.slice(2);
+const names = directory
+  ? [join(directory, 'tsconfig.json')]
+  : ['tsconfig.json', 'tsconfig.test.json'];
+const roots = names.map((name) => join(top, name));
 
 const seen = new Set();
 for (const root of roots) writeTwin(root);

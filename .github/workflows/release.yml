@@ -19,7 +19,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 20.20.2
+          node-version: 24.18.0
       - run: npm ci
       - run: tools/publish.sh archives
         env:
@@ -37,7 +37,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 20.20.2
+          node-version: 24.18.0
       - run: npm ci
       - run: tools/publish.sh image
         env:

@@ -3,6 +3,9 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 3 * * *'
+  workflow_dispatch:
 permissions:
   contents: read
 jobs:
@@ -12,6 +15,13 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          # Costs are compared with those of the parent commit.
-          fetch-depth: 2
+          # The base can be any number of commits back.
+          fetch-depth: 0
+      # .ci/run installs Kubernetes with it.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: tools/in-debian.sh .ci/run
+        env:
+          # Scheduled and manual runs have no base, and test everything.
+          CORRAL_CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before || 'none' }}

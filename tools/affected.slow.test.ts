@@ -1,0 +1,184 @@
+// The base that CI compares with, and the project graph that nx derives from nx.json.
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ownPrograms, packageNames } from '@corral/kit';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { chooseBase, projectDirectories } from './affected.js';
+
+const root = join(import.meta.dirname, '..');
+
+function git(cwd: string, ...args: string[]): string {
+  const settings = ['user.name=a', 'user.email=a@example.com', 'commit.gpgsign=false'];
+  const options = settings.flatMap((one) => ['-c', one]);
+  return execFileSync('git', [...options, ...args], {
+    cwd,
+    encoding: 'utf8',
+    stdio: 'pipe',
+  }).trim();
+}
+
+function commit(repository: string): string {
+  git(repository, 'add', '--all');
+  git(repository, 'commit', '--allow-empty', '--message', 'A change');
+  return git(repository, 'rev-parse', 'HEAD');
+}
+
+/** A clone of a main with four commits. Its .ci/base names the first. */
+function cleanClone(...options: string[]): { clone: string; commits: readonly string[] } {
+  const directory = mkdtempSync(join(tmpdir(), 'corral-base-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const origin = join(directory, 'origin');
+  mkdirSync(join(origin, '.ci'), { recursive: true });
+  git(origin, 'init', '--initial-branch=main');
+  const first = commit(origin);
+  writeFileSync(join(origin, '.ci/base'), `# A comment\n${first}\n`);
+  const commits = [first, commit(origin), commit(origin), commit(origin)];
+  git(directory, 'clone', ...options, `file://${origin}`, 'clone');
+  return { clone: join(directory, 'clone'), commits };
+}
+
+describe('the base', () => {
+  it('of a clean clone of main is the commit in .ci/base', () => {
+    const { clone, commits } = cleanClone();
+
+    expect(chooseBase(clone, undefined)).toEqual({ commit: commits[0], source: '.ci/base' });
+  });
+
+  it('of new commits is where they left origin/main', () => {
+    const { clone, commits } = cleanClone();
+    commit(clone);
+    commit(clone);
+
+    expect(chooseBase(clone, undefined)).toEqual({ commit: commits[3], source: 'origin/main' });
+  });
+
+  it('can be given', () => {
+    const { clone, commits } = cleanClone();
+
+    expect(chooseBase(clone, commits[1])).toEqual({ commit: commits[1], source: 'CORRAL_CI_BASE' });
+  });
+
+  it.each(['none', '', '0'.repeat(40), 'HEAD', '--all'])(
+    'is missing when given as "%s"',
+    (given) => {
+      expect(chooseBase(cleanClone().clone, given)).toBeUndefined();
+    },
+  );
+
+  it('is missing in a shallow clone, and without .ci/base', () => {
+    const { clone } = cleanClone();
+    rmSync(join(clone, '.ci/base'));
+
+    expect(chooseBase(clone, undefined)).toBeUndefined();
+    expect(chooseBase(cleanClone('--depth=2').clone, undefined)).toBeUndefined();
+  });
+});
+
+type Graph = {
+  readonly nodes: Record<
+    string,
+    { data: { root: string; targets: Record<string, { cache?: boolean }> } }
+  >;
+  readonly dependencies: Record<string, readonly { readonly target: string }[]>;
+};
+
+describe('the project graph', () => {
+  let graph: Graph;
+
+  beforeAll(() => {
+    const nx = join(root, 'node_modules/.bin/nx');
+    const output = execFileSync(nx, ['graph', '--print'], { cwd: root, encoding: 'utf8' });
+    ({ graph } = JSON.parse(output) as { readonly graph: Graph });
+  });
+
+  const projectsWith = (target: string): readonly string[] =>
+    Object.entries(graph.nodes)
+      .filter(([, { data }]) => target in data.targets)
+      .map(([name]) => name)
+      .sort();
+
+  /** The project, and all that it depends on directly or not. */
+  function closureOf(name: string): ReadonlySet<string> {
+    const found = new Set([name]);
+    for (const one of found)
+      for (const { target } of graph.dependencies[one] ?? []) found.add(target);
+    return found;
+  }
+
+  it('gives every package its targets, and five of them an image', () => {
+    for (const target of ['build', 'lint', 'test', 'test-all', 'typecheck'])
+      expect(projectsWith(target), target).toEqual(expect.arrayContaining([...packageNames(root)]));
+    expect(projectsWith('image')).toEqual([
+      'cli',
+      'cloudinit',
+      'discovery-service',
+      'kv-raft',
+      'proxy',
+    ]);
+    expect(projectsWith('e2e')).toEqual(['e2e']);
+  });
+
+  it('caches no result, which could be stale', () => {
+    const targets = Object.values(graph.nodes).flatMap(({ data }) => Object.values(data.targets));
+
+    expect(targets.filter(({ cache }) => cache === true)).toEqual([]);
+  });
+
+  it('has every test file in a project', () => {
+    const roots = Object.values(graph.nodes).map(({ data }) => `${data.root}/`);
+    const tests = git(root, 'ls-files', '*.test.ts').split('\n');
+
+    expect(tests.filter((file) => !roots.some((one) => file.startsWith(one)))).toEqual([]);
+  });
+
+  it('has a path for every import, tests included', () => {
+    // Every change affects tools.
+    const projects = Object.entries(graph.nodes).filter(([name]) => name !== 'tools');
+    const missing = projects.flatMap(([name, { data }]) => {
+      const known = closureOf(name);
+      const files = git(
+        root,
+        'ls-files',
+        `${data.root}/*.ts`,
+        `${data.root}/*.tsx`,
+        `${data.root}/*.js`,
+      );
+      return files
+        .split('\n')
+        .filter((file) => file !== '')
+        .flatMap((file) =>
+          [
+            ...readFileSync(join(root, file), 'utf8').matchAll(
+              /^(?:import|export|\}).* from '@corral\/([\w-]+)/gm,
+            ),
+          ]
+            .filter(([, imported = '']) => !known.has(imported))
+            .map(([, imported = '']) => `${file} imports ${imported}`),
+        );
+    });
+
+    expect(missing).toEqual([]);
+  });
+
+  it('leads from the e2e tests to every program of a cluster', () => {
+    const known = closureOf('e2e');
+
+    expect(ownPrograms.filter((program) => !known.has(program.package))).toEqual([]);
+  });
+
+  it.each([
+    ['packages/proxy/src/index.ts', ['packages/kv-raft', 'e2e'], ['packages/raft']],
+    // Their tests start the store, which depends on them.
+    ['packages/raft/src/index.ts', ['packages/etcd-client', 'packages/proxy'], ['packages/units']],
+    ['docker/node/usr/lib/corral/launch', ['packages/cluster', 'examples'], ['packages/kv-raft']],
+    ['vitest.config.ts', ['packages/raft', 'packages/kit', 'e2e'], []],
+    ['docs/store.md', ['tools'], ['e2e']],
+  ])('knows what a change of %s affects', (file, affected, unaffected) => {
+    const found = projectDirectories(root, '--affected', `--files=${file}`);
+
+    expect(found).toEqual(expect.arrayContaining(affected));
+    expect(found.filter((one) => unaffected.includes(one))).toEqual([]);
+  });
+});

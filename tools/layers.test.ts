@@ -1,0 +1,63 @@
+// Which layer may import which. A package names its layer with an nx tag in its package.json.
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { packageNames } from '@corral/kit';
+import { expect, it } from 'vitest';
+
+/** Besides its own layer. The rules are pure, so they do without the clock and sockets of the base. */
+const mayImport: Readonly<Record<string, readonly string[]>> = {
+  base: [],
+  rules: [],
+  store: ['base', 'rules'],
+  coreos: ['base', 'rules', 'store'],
+  harness: ['base', 'rules', 'store', 'coreos'],
+  faces: ['base', 'rules', 'store', 'coreos', 'harness'],
+  testing: ['base', 'rules', 'store', 'coreos', 'harness'],
+};
+
+type Manifest = {
+  readonly nx?: { readonly name?: string; readonly tags?: readonly string[] };
+  readonly dependencies: Readonly<Record<string, string>>;
+};
+
+const root = join(import.meta.dirname, '..');
+const names = packageNames(root);
+const read = (...path: string[]): string => readFileSync(join(root, 'packages', ...path), 'utf8');
+const manifestOf = (name: string): Manifest => JSON.parse(read(name, 'package.json')) as Manifest;
+const layerOf = (name: string): string =>
+  manifestOf(name)
+    .nx?.tags?.find((tag) => tag.startsWith('layer:'))
+    ?.slice('layer:'.length) ?? '';
+
+/** The packages that its manifest declares or its sources import. */
+function usedBy(name: string): readonly string[] {
+  const declared = Object.keys(manifestOf(name).dependencies).flatMap(
+    (one) => /^@corral\/(.+)/.exec(one)?.[1] ?? [],
+  );
+  const imported = readdirSync(join(root, 'packages', name, 'src'), {
+    recursive: true,
+    encoding: 'utf8',
+  })
+    .filter((file) => /\.tsx?$/.test(file))
+    .flatMap((file) => [
+      ...read(name, 'src', file).matchAll(/\b(?:from |import ?\(?)'@corral\/([\w-]+)/g),
+    ])
+    .map(([, one = '']) => one);
+  return [...new Set([...declared, ...imported])];
+}
+
+it.each(names)('%s has a layer, and imports only from those that it may', (name) => {
+  const layer = layerOf(name);
+  const allowed = [layer, ...(mayImport[layer] ?? [])];
+
+  expect(manifestOf(name).nx?.name).toBe(name);
+  expect(Object.keys(mayImport)).toContain(layer);
+  expect(usedBy(name).filter((other) => !allowed.includes(layerOf(other)))).toEqual([]);
+});
+
+it('packages/README.md has one line for each package, with its layer', () => {
+  const rows = [...read('README.md').matchAll(/^\| \[([\w-]+)\]\(\1\/README\.md\) +\| (\w+) /gm)];
+  const listed = rows.map(([, name = '', layer = '']) => `${name}: ${layer}`);
+
+  expect(listed.sort()).toEqual(names.map((name) => `${name}: ${layerOf(name)}`).sort());
+});
