@@ -25,6 +25,8 @@ const slowIsolated = '**/*.isolated.slow.test.ts';
 
 // Each program of Node would read these at its start, for 40 ms. Tests speak to this machine alone.
 delete process.env['NODE_EXTRA_CA_CERTS'];
+// nx sets it, and the programs under test would color the output that tests compare.
+delete process.env['FORCE_COLOR'];
 
 const usual = {
   // One process runs many files, with modules that it has loaded once: to load them takes longer than most tests.

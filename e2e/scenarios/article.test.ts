@@ -1,33 +1,14 @@
-// The article's three cloud-configs, as printed.
+// The article's cloud-config of a single node, as printed. failover.test.ts boots the other two.
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { World, runtimes } from '../support/world.js';
-
-const folder = join(import.meta.dirname, '../../examples/article');
-const load = (name: string): { file: string; text: string } => {
-  const file = join(folder, name);
-  return { file, text: readFileSync(file, 'utf8') };
-};
-
-describe.each(runtimes)("the article's cloud-configs on %s nodes", (runtime) => {
-  it('central.yaml and worker.yaml boot three and two through the public discovery address', async () => {
-    const cloudConfigs = { central: load('central.yaml'), worker: load('worker.yaml') };
-
-    await using world = await World.boot({ runtime, cloudConfigs });
-
-    const status = await world.cluster.status();
-    expect(status.state).toBe('healthy');
-    const client = await world.client(['w2']);
-    await client.keys.set('/article', 'yes');
-    await world.everywhere('/article', 'yes');
-  });
-});
+import { articleFile } from '../support/article.js';
+import { World } from '../support/world.js';
 
 // On containers it is another story: containers.test.ts.
 describe("the article's core-01 on process nodes", () => {
   it('core-01.yaml boots a node of that name; Docker alone is skipped, with the reason', async () => {
-    const cloudConfigs = { central: load('core-01.yaml') };
+    const cloudConfigs = { central: articleFile('core-01.yaml') };
 
     await using world = await World.boot({ central: 1, workers: 0, cloudConfigs });
 

@@ -10,13 +10,9 @@ import { Cluster, collectGarbage, recoverClusters } from '@corral/cluster';
 import { errorMessage, poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { docker, keeperOf, killKeeper, onEngine } from '../support/on-engine.js';
+import { articleFile } from '../support/article.js';
 import { World, runtimes } from '../support/world.js';
 
-const folder = join(import.meta.dirname, '../../examples/article');
-const load = (name: string): { file: string; text: string } => {
-  const file = join(folder, name);
-  return { file, text: readFileSync(file, 'utf8') };
-};
 const runtime = 'docker';
 const corral = join(import.meta.dirname, '../../packages/cli/bin/corral.js');
 
@@ -36,7 +32,7 @@ function ask(url: string): Promise<string> {
 
 describe.runIf(runtimes.includes('docker'))('nodes with systemd', () => {
   it('core-01.yaml boots as printed, with an engine inside and what it cannot do reported', async () => {
-    const cloudConfigs = { central: load('core-01.yaml') };
+    const cloudConfigs = { central: articleFile('core-01.yaml') };
     await using world = await World.boot({ runtime, central: 1, workers: 0, cloudConfigs });
     const sh = (script: string) => world.run('core-01', ['sh', '-c', script]);
 

@@ -1,0 +1,8 @@
+// The cloud-configs of CoreOS's overview article, as printed.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+export function articleFile(name: string): { readonly file: string; readonly text: string } {
+  const file = join(import.meta.dirname, '../../examples/article', name);
+  return { file, text: readFileSync(file, 'utf8') };
+}
