@@ -107,6 +107,8 @@ export {
   failoverOf,
   failovers,
 } from './model/store-settings/failover-setting.js';
+export { alarmAdvice, clearAlarms, describeAlarms } from './model/status/alarms.js';
+export type { Alarm } from './model/status/status.js';
 export { enableV3Command, enablesV3, servesV3 } from './model/store-settings/v3-setting.js';
 export { askedSet } from './model/store-settings/asked-settings.js';
 export { upCommand } from './model/make-plan/up-command.js';

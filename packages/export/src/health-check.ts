@@ -9,7 +9,8 @@ import { tlsFolder, tlsNames } from './tls-names.js';
  */
 export function healthCheck(cluster: ExportedCluster, of: 'quorum' | 'process'): readonly string[] {
   if (cluster.store.kind === 'corral') {
-    const path = of === 'quorum' ? [] : ['/version'];
+    // Any other request may wait for the member's first quorum.
+    const path = of === 'quorum' ? [] : ['/debug/member'];
     return ['CMD', '/usr/bin/node', '/usr/lib/corral/health.mjs', 'etcd2', ...path];
   }
   const [first] = membersOf(cluster);

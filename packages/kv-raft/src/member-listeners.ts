@@ -11,6 +11,7 @@ import {
 } from '@corral/kit';
 import type { Clock, Dialling, TlsFiles } from '@corral/kit';
 import { ClientListeners } from './api/listeners.js';
+import { answerProbe, probePath } from './api/probe.js';
 import { sendPlain } from './api/v2/reply.js';
 import type { StartOptions } from './bootstrap/start-options.js';
 import type { ServerConfig } from './config/config.js';
@@ -46,6 +47,8 @@ export type MemberListeners = {
   openToPeers(): void;
   /** Figures and health checks, on addresses of their own. */
   serveFigures(life: MemberLife): void;
+  /** On the addresses for clients, before these are served. */
+  serveProbes(life: MemberLife): void;
   serveClients(life: MemberLife, clock: Clock): void;
   /** Takes no new connections of clients, and ends each behind the request that it has. */
   refuse(): void;
@@ -96,6 +99,12 @@ export async function bindListeners(
     },
     serveFigures({ app }) {
       figures.serve(figuresOnly(app.handle));
+    },
+    serveProbes({ server: { backend }, v3 }) {
+      const web = webClients ?? clients;
+      web.serveEarly(probePath, (_request, response) =>
+        answerProbe({ backend, v3: v3?.routes, serves: web.isServing }, response),
+      );
     },
     serveClients({ app, v3 }, clock) {
       const fast = { answerer: app, clock };

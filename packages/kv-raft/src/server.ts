@@ -167,14 +167,15 @@ async function start(
   };
 }
 
-/** Resolves when the member is ready; one that may serve alone does not wait for ever. */
+/** Resolves when the member is ready; one that may start alone does not wait for ever. */
 async function serve(
   life: MemberLife,
   listeners: MemberListeners,
   { config, clock, logger, clientUrls }: Options & { readonly clientUrls: readonly string[] },
 ): Promise<void> {
-  const { servesAlone, electionMs } = config;
+  const { servesAlone, startsAlone, electionMs } = config;
   listeners.serveFigures(life);
+  listeners.serveProbes(life);
   if (servesAlone) listeners.serveClients(life, clock);
   const ready = life.ready().then(() => {
     if (!servesAlone) listeners.serveClients(life, clock);
@@ -182,8 +183,9 @@ async function serve(
   });
   // A member that ends says so by other ways, too.
   ready.catch(() => undefined);
-  if (!servesAlone || !(await life.staysAlone(electionMs))) await ready;
-  else logger.warn('serves without a leader: too few members are connected', { clientUrls });
+  if (!startsAlone || !(await life.staysAlone(electionMs))) return ready;
+  const what = servesAlone ? 'serves without a leader' : 'clients wait for a quorum';
+  logger.warn(`${what}: too few members are connected`, { clientUrls });
 }
 
 function folderOf(options: Options, metrics: MemberMetrics): DataDirOptions {

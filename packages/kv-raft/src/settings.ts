@@ -8,7 +8,7 @@ import {
 } from '@corral/kit';
 import { readConfig } from './config/config.js';
 import { changedFeatures, featureNames } from './config/features.js';
-import { etcd, etcd2WithV3 } from './config/flags.js';
+import { etcd, etcd2, etcd2WithV3 } from './config/flags.js';
 import { variableOf } from './config/program.js';
 import type { Flag } from './config/program.js';
 
@@ -67,8 +67,16 @@ export function judgeSetting(name: string, value: string, store: StoreKind): Jud
   if (store === 'etcd') {
     return isOfEtcd(flag) ? { kind: 'counts' } : { kind: 'idle', why: "it is Corral's own" };
   }
+  if (name === 'enable-v2' && parseGoBoolean(value) === false) {
+    return { kind: 'idle', why: 'the members of a cluster always serve the v2 API' };
+  }
   const why = flag.kind === 'features' ? whyFeatures(value) : (flag.idle ?? flag.missing);
   return why === undefined ? { kind: 'counts' } : { kind: 'idle', why };
+}
+
+/** Whether etcd2 reads a setting only with `--enable-v3`. */
+export function needsV3(name: string): boolean {
+  return flags.has(name) && name !== 'enable-v2' && !etcd2.flags.some((one) => one.name === name);
 }
 
 /** Why features have no effect here. */

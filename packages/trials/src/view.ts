@@ -21,4 +21,6 @@ export type ClusterView = {
   readonly state: 'healthy' | 'degraded' | 'no-quorum' | 'stopped';
   readonly leader: string | null;
   readonly nodes: readonly NodeView[];
+  /** Active alarms of the v3 API. */
+  readonly alarms?: readonly { readonly alarm: string }[];
 };

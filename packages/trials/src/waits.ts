@@ -47,7 +47,7 @@ export class Waits<View extends ClusterView> {
     );
   }
 
-  /** All nodes run, no fault is in force, and every central node follows the leader. */
+  /** All nodes run, no fault is in force, no alarm is active, and every central node follows the leader. */
   healthy(options: WaitOptions = {}): Promise<View> {
     const look = (status: View): View | undefined =>
       status.state === 'healthy' ? status : undefined;
@@ -126,13 +126,13 @@ function isDeposed({ name, raft, faults }: NodeView, nodes: readonly NodeView[])
 }
 
 /** "degraded, n1 leader term 3 applied 41, n2 killed, n3 follower ... (cut:n1>n3)". */
-function describe({ state, nodes }: ClusterView): string {
+function describe({ state, nodes, alarms = [] }: ClusterView): string {
   const each = nodes.map(({ name, state: life, raft, slowToAnswer, faults }) => {
     const role = raft === null ? life : `${raft.role} term ${raft.term} applied ${raft.applied}`;
     const slow = slowToAnswer === true ? ', slow to answer' : '';
     return `${name} ${role}${slow}${faults.length === 0 ? '' : ` (${faults.join(' ')})`}`;
   });
-  return [state, ...each].join(', ');
+  return [state, ...new Set(alarms.map(({ alarm }) => `alarm ${alarm}`)), ...each].join(', ');
 }
 
 /**

@@ -15,8 +15,9 @@ import type { CommonOptions } from '../options/forms.js';
 import { openCluster, progressOf } from '../options/options.js';
 import { report, settleMs, viewOf } from '../view/report.js';
 
-export type AddFlags = CommonOptions & { readonly role: string; readonly timeout?: string };
-export type RemoveFlags = CommonOptions & { readonly dryRun?: boolean };
+type UserFlags = CommonOptions & { readonly user?: string };
+export type AddFlags = UserFlags & { readonly role: string; readonly timeout?: string };
+export type RemoveFlags = UserFlags & { readonly dryRun?: boolean };
 
 export async function runNodeList(
   name: string | undefined,
@@ -97,12 +98,23 @@ async function showNode(
   show(context, `${table(rows.map(([key, value]) => [key, String(value ?? '-')]))}\n`);
 }
 
+/** NAME:PASSWORD, from the flag or from etcdctl's variables. */
+function userOf({ user: flag }: UserFlags, { environment }: Context): string | undefined {
+  const { ETCDCTL_USER: variable, ETCDCTL_PASSWORD: password = '' } = environment;
+  const user = flag ?? variable ?? '';
+  if (user.includes(':')) return user;
+  if (user !== '' && password !== '') return `${user}:${password}`;
+  if (flag === undefined) return undefined;
+  throw new UsageError('--user needs a password: give NAME:PASSWORD, or set ETCDCTL_PASSWORD');
+}
+
 export async function runAdd(flags: AddFlags, context: Context): Promise<void> {
   outputForm(flags);
   const { role } = flags;
   if (role !== 'worker' && role !== 'central') {
     throw new UsageError(`--role ${role}: worker or central`);
   }
+  const user = userOf(flags, context);
   const cluster = await openCluster(undefined, flags, context);
   const progress = progressOf(flags, context, 'corral node add');
   const undoing = 'The node is taken back';
@@ -118,7 +130,7 @@ export async function runAdd(flags: AddFlags, context: Context): Promise<void> {
         undoing,
         cluster: () => cluster,
       },
-      (signal) => cluster.addNode(role, { signal }),
+      (signal) => cluster.addNode(role, { signal, user }),
     ),
   );
   const status = await progress.during('settling', cluster.settle({ withinMs: settleMs }));
@@ -143,7 +155,7 @@ export async function runRemove(
   }
   const progress = progressOf(flags, context, 'corral node rm');
   const remove = async () => {
-    await cluster.removeNode(name, progress.on);
+    await cluster.removeNode(name, progress.on, { user: userOf(flags, context) });
     return cluster.settle({ withinMs: settleMs });
   };
   const status = await progress.during(`removing ${name}`, remove());

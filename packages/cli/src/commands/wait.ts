@@ -1,5 +1,12 @@
 // wait: returns when a condition holds; says how things stand when it does not in time.
-import { couldBeQuicker, explainMissing, hasKey, nameFlag, slowOf } from '@corral/cluster';
+import {
+  couldBeQuicker,
+  describeAlarms,
+  explainMissing,
+  hasKey,
+  nameFlag,
+  slowOf,
+} from '@corral/cluster';
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { isInState, unitStates, whereIs, withUnitType } from '@corral/cluster/fleet';
 import { ClusterError, errorMessage, poll, systemClock } from '@corral/kit';
@@ -113,6 +120,7 @@ async function describeState(cluster: Cluster): Promise<string> {
   );
   return [
     status.state,
+    ...describeAlarms(status),
     status.leader === null ? 'nobody leads' : `leader ${status.leader}`,
     ...(applied.length === 0 ? [] : [`applied ${applied.join(' ')}`]),
     ...explainMissing(view).missing.map(({ node, why }) => `${node} ${why}`),

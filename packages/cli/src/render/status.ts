@@ -3,6 +3,8 @@
 import type { Hint } from '@corral/kit';
 import {
   age,
+  alarmAdvice,
+  clearAlarms,
   describeVerdict,
   explainAbsent,
   explainMissing,
@@ -43,6 +45,8 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
     `${verdictLine(view, context)}${storeOf(status)}`,
     nodeTable(rows, context, wide),
     ...otherLines(status),
+    ...waitingLines(status),
+    ...alarmLines(status),
     ...missingLines(view, context),
     ...faultLines(view, context),
     ...unitProblems(status, { warnings: wide }),
@@ -103,6 +107,27 @@ function otherLines({ otherMembers = [] }: ClusterStatus): readonly string[] {
   });
   const what = count === 1 ? 'member that is no node' : 'members that are no nodes';
   return [`${count} more ${what} of this cluster: ${names.join(', ')}`];
+}
+
+function waitingLines({ nodes }: ClusterStatus): readonly string[] {
+  const names = nodes.filter((node) => node.waitsForQuorum === true).map(({ name }) => name);
+  if (names.length === 0) return [];
+  return [
+    `waiting: ${names.join(' ')} · a restarted member serves no client until it has had a quorum`,
+  ];
+}
+
+function alarmLines(status: ClusterStatus): readonly string[] {
+  const { alarms = [] } = status;
+  if (alarms.length === 0) return [];
+  return [
+    'alarms',
+    ...alarms.map(
+      ({ alarm, node, memberId }) => `  ${alarm}  raised by ${node ?? `member ${memberId}`}`,
+    ),
+    `  ${alarmAdvice(status)}`,
+    ...clearAlarms(status).map((command) => `    ${command}`),
+  ];
 }
 
 function missingLines(view: StatusView, { terminal }: Context): readonly string[] {
@@ -168,13 +193,19 @@ function cellsOf(node: NodeStatus, highest: number): readonly string[] {
   return [
     node.name,
     roleOf(node),
-    node.slowToAnswer === true ? 'slow' : node.state === 'running' ? 'up' : node.state,
+    stateOf(node),
     figure(raft?.term),
     figure(raft?.commit),
     figure(raft?.applied),
     figure(raft === null ? undefined : Math.max(0, highest - raft.applied)),
     urlsForClients(node)[0] ?? '-',
   ];
+}
+
+function stateOf({ state, slowToAnswer, waitsForQuorum }: NodeStatus): string {
+  if (slowToAnswer === true) return 'slow';
+  if (waitsForQuorum === true) return 'waiting';
+  return state === 'running' ? 'up' : state;
 }
 
 function roleOf({ role, raft }: NodeStatus): string {

@@ -7,6 +7,11 @@ import { addConsent, addList, addListOutput, addName, addOutput } from './option
 
 const load = () => import('../commands/node.js');
 
+const userOption = [
+  '--user <name:password>',
+  'root credentials, for a central node when authentication is on (default: $ETCDCTL_USER)',
+] as const;
+
 export function addNodes(program: Command, context: Context): void {
   const node = program.command('node').description('add, remove, start and stop nodes');
   addListOutput(
@@ -25,7 +30,8 @@ export function addNodes(program: Command, context: Context): void {
         .command('add')
         .description('add a worker, or a central node as a new member')
         .option('--role <role>', 'worker or central', 'worker')
-        .option('--timeout <duration>', 'give up after, and take the node back'),
+        .option('--timeout <duration>', 'give up after, and take the node back')
+        .option(...userOption),
     ),
   ).action(async (flags: AddFlags) => (await load()).runAdd(flags, context));
   addConsent(
@@ -35,7 +41,8 @@ export function addNodes(program: Command, context: Context): void {
           .command('rm')
           .alias('remove')
           .description('remove a node; a central one leaves the cluster')
-          .argument('<node>'),
+          .argument('<node>')
+          .option(...userOption),
       ),
     ),
   ).action(async (target: string, flags: RemoveFlags) =>

@@ -392,11 +392,17 @@ export class Cluster extends FaultShorthands {
     return settled(() => this.status({ units: false }), options);
   }
 
-  /** Adds a node and waits until it takes writes; aborted, it is taken back before this rejects. */
-  async addNode(role: Role, { signal }: { readonly signal?: AbortSignal } = {}): Promise<string> {
+  /**
+   * Adds a node and waits until it takes writes; aborted, it is taken back before this rejects. With authentication on,
+   * a central node needs `user`, here and in `removeNode`: `root:PASSWORD`.
+   */
+  async addNode(
+    role: Role,
+    { signal, user }: { readonly signal?: AbortSignal; readonly user?: string | undefined } = {},
+  ): Promise<string> {
     const before = this.plan.nodes.length;
     try {
-      return await this.#keeper.call('addNode', { role }, { signal });
+      return await this.#keeper.call('addNode', { role, user }, { signal });
     } catch (error) {
       if (signal?.aborted === true) {
         await undone('the node to be taken back', () =>
@@ -425,9 +431,10 @@ export class Cluster extends FaultShorthands {
   async removeNode(
     node: string,
     onProgress?: (progress: Progress) => void,
+    { user }: { readonly user?: string | undefined } = {},
   ): Promise<ClusterStatus> {
     checkRemovable(this.#state.nodeFolder(node));
-    return this.#keeper.call('removeNode', { node }, { onEvent: onProgress });
+    return this.#keeper.call('removeNode', { node, user }, { onEvent: onProgress });
   }
 
   /**

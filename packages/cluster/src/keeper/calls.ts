@@ -68,8 +68,12 @@ export type Calls = {
     NextFailure | undefined
   >;
   readonly forgetFailures: Call<None, undefined>;
-  readonly addNode: Call<{ readonly role: Role }, string>;
-  readonly removeNode: Call<{ readonly node: string }, ClusterStatus, Progress>;
+  readonly addNode: Call<{ readonly role: Role; readonly user?: string | undefined }, string>;
+  readonly removeNode: Call<
+    { readonly node: string; readonly user?: string | undefined },
+    ClusterStatus,
+    Progress
+  >;
   readonly dev: Call<
     {
       readonly component: ComponentName;
@@ -142,8 +146,11 @@ const readers: { readonly [C in CallName]: (params: CallParams) => Calls[C]['wor
   }),
   nextFailure: (params) => ({ id: params.wholeNumber('id'), waitMs: params.wholeNumber('waitMs') }),
   forgetFailures: none,
-  addNode: (params) => ({ role: params.oneOf('role', ['central', 'worker']) }),
-  removeNode: (params) => ({ node: params.text('node') }),
+  addNode: (params) => ({
+    role: params.oneOf('role', ['central', 'worker']),
+    user: params.optionalText('user'),
+  }),
+  removeNode: (params) => ({ node: params.text('node'), user: params.optionalText('user') }),
   dev: (params) => ({
     component: params.oneOf('component', componentNames),
     text: params.optionalText('text'),

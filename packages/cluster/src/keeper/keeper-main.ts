@@ -176,9 +176,9 @@ const answers: Answers = {
     await controller.nextFailures.forget();
     return undefined;
   },
-  addNode: ({ role }, { signal }) => controller.addNode(role, signal),
-  async removeNode({ node }, context) {
-    await controller.removeNode(node, warningOf(context));
+  addNode: ({ role, user }, { signal }) => controller.addNode(role, signal, user),
+  async removeNode({ node, user }, context) {
+    await controller.removeNode(node, warningOf(context), user);
     return controller.status();
   },
   dev({ component, text, nodes, bootLater }, context) {

@@ -60,6 +60,10 @@ export const schemas: Readonly<Record<string, Schema>> = {
       leader: orNull(text),
       discovery: orNull(fields({ url: text, token: text, size: whole })),
       nodes: list(ref('NodeStatus')),
+      'alarms?': {
+        ...list(fields({ alarm: text, memberId: text, node: orNull(text) })),
+        description: 'Active alarms of the v3 API, such as NOSPACE. The state is then not healthy.',
+      },
       timings: { type: 'object' },
     }),
     description: 'As the command line prints it with `status -o json`.',
@@ -75,6 +79,10 @@ export const schemas: Readonly<Record<string, Schema>> = {
     'doorUrls?': {
       ...list(text),
       description: 'For programs of this machine: faults of `client` break connections to them.',
+    },
+    'waitsForQuorum?': {
+      const: true,
+      description: 'Its store has had no quorum since it started, and serves no client yet.',
     },
     pid: orNull(whole),
     container: orNull(text),

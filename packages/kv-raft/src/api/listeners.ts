@@ -47,7 +47,9 @@ export class ClientListeners {
   /** Undefined: only HTTP/1.1 is spoken. */
   readonly #protocols: Protocols | undefined;
   #handler: RequestListener | undefined;
-  #waiting: (readonly [IncomingMessage, Answering])[] = [];
+  /** By URL: handlers that come before all others, and do not wait for `serve`. */
+  readonly #early = new Map<string, RequestListener>();
+  readonly #waiting = new Set<readonly [IncomingMessage, Answering]>();
   /** The last answer of each connection. */
   readonly #last = new WeakMap<Socket, Answering>();
   /** Requests of each connection that wait for the answer before theirs. */
@@ -96,6 +98,16 @@ export class ClientListeners {
     });
   }
 
+  get isServing(): boolean {
+    return this.#handler !== undefined;
+  }
+
+  /** From now on a GET of `url` is handled, also while other requests wait. */
+  serveEarly(url: string, handler: RequestListener): void {
+    this.#early.set(url, handler);
+    this.#release();
+  }
+
   /** From now on requests are handled; those that waited come first. */
   serve(
     handler: RequestListener,
@@ -105,9 +117,7 @@ export class ClientListeners {
     this.#handler = handler;
     if (takeHttp2 !== undefined) this.#protocols?.serve(takeHttp2);
     if (fast !== undefined) this.#fastPath.serve(fast.answerer, fast.clock);
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const [request, response] of waiting) handler(request, response);
+    this.#release();
   }
 
   /** Takes no new connections, and ends each behind the request that it has. */
@@ -150,8 +160,22 @@ export class ClientListeners {
   }
 
   #handle(request: IncomingMessage, response: Answering): void {
-    if (this.#handler === undefined) this.#waiting.push([request, response]);
-    else this.#handler(request, response);
+    const early = request.method === 'GET' ? this.#early.get(request.url ?? '') : undefined;
+    const handler = early ?? this.#handler;
+    if (handler !== undefined) {
+      handler(request, response);
+      return;
+    }
+    // A quorum may never come: the requests of clients that gave up must not pile up.
+    const held = [request, response] as const;
+    this.#waiting.add(held);
+    response.once('close', () => this.#waiting.delete(held));
+  }
+
+  #release(): void {
+    const waiting = [...this.#waiting];
+    this.#waiting.clear();
+    for (const [request, response] of waiting) this.#handle(request, response);
   }
 
   async #create(tls: TlsFiles | undefined): Promise<Server | TlsServer> {

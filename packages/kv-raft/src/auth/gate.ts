@@ -20,6 +20,23 @@ export type Sender = {
   readonly commonName?: string | undefined;
 };
 
+/** Guards what only root may do. */
+export type RootGate = Pick<Gate, 'enabled' | 'isRoot'>;
+
+/** Members and profiles belong to both APIs: each API that has authentication on has to admit the sender. */
+export function rootOfBoth(v2: RootGate, v3: RootGate | undefined): RootGate {
+  if (v3 === undefined) return v2;
+  return {
+    get enabled() {
+      return v2.enabled || v3.enabled;
+    },
+    async isRoot(authorization, sender) {
+      const decision = await v2.isRoot(authorization, sender);
+      return decision === 'allowed' ? v3.isRoot(authorization, sender) : decision;
+    },
+  };
+}
+
 /** A user whose password changes under every check is not let in. */
 const roundsMax = 3;
 

@@ -8,7 +8,7 @@ import { historyMax } from './limits.js';
 import { Refused, collect, saidOf, verifying } from './collect.js';
 import type { Collected, ConfigFile, Environment } from './collect.js';
 import { changedFeatures, features, readFeatures } from './features.js';
-import { etcd2, etcd2WithV3 } from './flags.js';
+import { etcd2, etcd2WithV3, withDefaultsOfEtcd } from './flags.js';
 import { variableOf } from './program.js';
 import type { Program } from './program.js';
 import { parsePackageLevels } from './log-levels.js';
@@ -45,7 +45,7 @@ export function readConfig(
   asked: Program = etcd2,
   file?: ConfigFile,
 ): ConfigResult {
-  const program = withItsApis(asked, words, environment);
+  const program = variantOf(asked, words, environment);
   try {
     const collected = collect(program, words, environment, file);
     if (parseGoBoolean(collected.values.get('version') ?? '') === true)
@@ -61,15 +61,12 @@ export function readConfig(
   }
 }
 
-/** With the v3 API, etcd2 takes the flags of etcd 3.5, too. */
-function withItsApis(
-  program: Program,
-  words: readonly string[],
-  environment: Environment,
-): Program {
+/** Two flags of etcd2 decide how the others are read: `--enable-v3` adds those of etcd 3.6, `--defaults` sets defaults. */
+function variantOf(program: Program, words: readonly string[], environment: Environment): Program {
   if (program !== etcd2) return program;
-  const enablesV3 = saidOf('enable-v3', etcd2WithV3, words, environment) ?? '';
-  return parseGoBoolean(enablesV3) === true ? etcd2WithV3 : etcd2;
+  const said = (name: string): string => saidOf(name, etcd2WithV3, words, environment) ?? '';
+  const withApis = parseGoBoolean(said('enable-v3')) === true ? etcd2WithV3 : etcd2;
+  return said('defaults') === '3.6' ? withDefaultsOfEtcd(withApis) : withApis;
 }
 
 function exit(code: number, stdout: string, stderr = ''): ConfigResult {
@@ -273,7 +270,9 @@ function readClustering(settings: Settings, program: Program) {
     /** Undefined: etcd's. */
     learnersMax: optional('max-learners') === undefined ? undefined : number('max-learners'),
     /** Clients are served also while there is no leader. (etcd 2.3) */
-    servesAlone: program.name === 'etcd2',
+    servesAlone: program.defaults === '2.3',
+    /** Its start is complete without a quorum, too: the node's boot, and other units, wait for etcd2.service. */
+    startsAlone: program.name === 'etcd2',
   } as const;
 }
 

@@ -436,6 +436,7 @@ const ignored = [
 export const etcd: Program = {
   name: 'etcd',
   version: v3ServerVersion,
+  defaults: '3.6',
   flags: [
     ...member,
     ...clustering,
@@ -456,7 +457,7 @@ export const etcd: Program = {
 const oldPeers = `${peers},http://localhost:7001`;
 const oldClients = `${clients},http://localhost:4001`;
 
-/** Where etcd 2.3 differs in a flag that etcd 3.6 has, too. */
+/** Where etcd 2.3 differs in a flag that etcd 3.6 has, too. These stay with `--defaults=3.6`: no CORS is safer. */
 const differing: Readonly<Record<string, Partial<Described>>> = {
   'listen-peer-urls': { fallback: oldPeers },
   'listen-client-urls': { fallback: oldClients },
@@ -465,16 +466,20 @@ const differing: Readonly<Record<string, Partial<Described>>> = {
   'initial-cluster': { fallback: `default=${peers},default=http://localhost:7001` },
   'advertise-client-urls': { fallback: oldClients },
   'discovery-fallback': { choices: ['exit', 'proxy'] },
-  'strict-reconfig-check': { fallback: 'false' },
   debug: { help: 'log at debug level' },
   'log-package-levels': { help: 'levels by package: etcdserver=WARNING,rafthttp=DEBUG' },
+};
+
+/** The defaults of etcd 2.3 that `--defaults=3.6` replaces. */
+const lenient: Readonly<Record<string, Partial<Described>>> = {
+  'strict-reconfig-check': { fallback: 'false' },
 };
 
 /** Some flags that etcd 3.6 has, too, in a group of the help of etcd 2.3. */
 function shared(name: string, ...names: readonly string[]): readonly Flag[] {
   return etcd.flags
     .filter((one) => names.includes(one.name))
-    .map((one) => ({ ...one, ...differing[one.name], group: name }));
+    .map((one) => ({ ...one, ...differing[one.name], ...lenient[one.name], group: name }));
 }
 
 const etcd2Flags = [
@@ -515,6 +520,13 @@ const etcd2Flags = [
       'false',
       'serve the v3 API too, on the same ports, and take the flags of etcd 3.6',
     ),
+    flag(
+      'defaults',
+      'choice',
+      '2.3',
+      '2.3, or 3.6: strict-reconfig-check is on, and clients are served only after a first quorum',
+      { choices: ['2.3', '3.6'] },
+    ),
   ]),
   ...corral,
   ...shared('version', 'version'),
@@ -523,6 +535,7 @@ const etcd2Flags = [
 export const etcd2: Program = {
   name: 'etcd2',
   version: serverVersion,
+  defaults: '2.3',
   flags: etcd2Flags,
   refused: ['peers', 'peers-file'],
   ignored,
@@ -549,3 +562,10 @@ export const etcd2WithV3: Program = {
       ),
   ],
 };
+
+/** An `etcd2` that behaves like `etcd` toward clients, and keeps its own command line. */
+export function withDefaultsOfEtcd(program: Program): Program {
+  const strict = etcd.flags.filter(({ name }) => name in lenient);
+  const flags = program.flags.map((one) => strict.find(({ name }) => name === one.name) ?? one);
+  return { ...program, defaults: etcd.defaults, flags };
+}

@@ -34,6 +34,8 @@ export type Program = {
   readonly name: 'etcd' | 'etcd2';
   /** That of the server which it stands for. */
   readonly version: string;
+  /** The etcd whose behavior clients see where 2.3 and 3.6 differ. */
+  readonly defaults: '2.3' | '3.6';
   readonly flags: readonly Flag[];
   /** Flags of older versions that end the start, and those that are ignored with a warning. */
   readonly refused: readonly string[];

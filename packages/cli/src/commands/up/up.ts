@@ -6,6 +6,7 @@ import {
   architectures,
   chooseRuntime,
   describeData,
+  describeAlarms,
   enableV3Command,
   nameFlag,
   notEnding,
@@ -239,6 +240,8 @@ function attachIfThere(home: string, name: string): Cluster | undefined {
 }
 
 function verdict(status: ClusterStatus): string {
+  const alarms = describeAlarms(status);
+  if (alarms.length > 0) return `State: ${status.state}; ${alarms.join('; ')}.`;
   const slow = slowOf(status);
   if (slow.length > 0) return `State: ${status.state}; slow to answer: ${slow.join(' ')}.`;
   const but = failures(status);

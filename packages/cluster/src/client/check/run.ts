@@ -8,6 +8,7 @@ import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Cluster } from '../cluster.js';
 import { requireApi } from '../../model/ask-stores/require-api.js';
+import { describeAlarms } from '../../model/status/alarms.js';
 import { addNodes, bringBack, explainAbsent, nameFlag } from '../../model/status/missing.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import type { Environment } from '../../model/runtime/provider.js';
@@ -107,7 +108,10 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
   }
   const faults = await cluster.faults();
   const missing = explainAbsent({ status, faults, wallTime: systemClock.wallTime() });
-  const why = missing.map(({ node, why: reason }) => `${node} ${reason}`);
+  const why = [
+    ...describeAlarms(status),
+    ...missing.map(({ node, why: reason }) => `${node} ${reason}`),
+  ];
   throw new ClusterError(
     status.state === 'no-quorum' ? 'E_NO_QUORUM' : 'E_FAILED',
     `"${cluster.name}" is ${status.state} before the check has begun` +
@@ -115,7 +119,7 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
     {
       remedies:
         missing.length === 0
-          ? [`corral fault heal --all${flag}`]
+          ? [status.alarms === undefined ? `corral fault heal --all${flag}` : `corral status${flag}`]
           : bringBack(missing, cluster.name),
     },
   );

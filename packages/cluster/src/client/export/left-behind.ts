@@ -5,6 +5,7 @@ import type { Omission } from '@corral/export';
 import { judgeSetting, settingNamed } from '@corral/kv-raft/settings';
 import { userDataOf } from '../../model/plan/cloud-config.js';
 import type { NodePlan, StoreKind } from '../../model/plan/cluster-plan.js';
+import { defaultsVariable } from '../../model/store-settings/defaults-setting.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { storeVariables } from '../../model/store-settings/store-settings.js';
 import type { Variables } from '../../model/store-settings/store-settings.js';
@@ -87,7 +88,7 @@ export function onNodes<Thing>(
 const saidOtherwise =
   /^ETCD_(NAME|DATA_DIR|WAL_DIR|DISCOVERY\w*|PROXY|INITIAL_(?!ELECTION)\w+|ADVERTISE_CLIENT_URLS|LISTEN_(PEER|CLIENT)_URLS|(PEER_)?((TRUSTED_)?CA_FILE|CERT_FILE|KEY_FILE|CLIENT_CERT_AUTH)|ENABLE_V[23]|LOGGER|FORCE_NEW_CLUSTER)$/;
 const ofOursAlone =
-  /^ETCD_(DEBUG|LOG_PACKAGE_LEVELS|PROXY_\w+|QUORUM_READ|DISK_RESERVE|WATCH_HISTORY|STRICT_REQUESTS|FAILOVER|REMOVED_EXIT_CODE|LIMIT_\w+)$/;
+  /^ETCD_(DEBUG|LOG_PACKAGE_LEVELS|PROXY_\w+|QUORUM_READ|DISK_RESERVE|WATCH_HISTORY|STRICT_REQUESTS|FAILOVER|DEFAULTS|REMOVED_EXIT_CODE|LIMIT_\w+)$/;
 /** Their values name files or addresses of the node. */
 const ofTheMachine = /^ETCD_(LISTEN_\w+_URLS|\w+_FILE|AUTH_TOKEN|LOG_OUTPUTS?)$/;
 
@@ -120,7 +121,8 @@ type LostSettings = {
 export function lostSettings(nodes: readonly NodePlan[], kind: StoreKind): LostSettings {
   const lost = onNodes(nodes, (node) =>
     [...(storeVariables(node)?.keys() ?? [])].filter(
-      (name) => !saidOtherwise.test(name) && !isCarried(name, kind),
+      // A real etcd has the defaults of its version.
+      (name) => !saidOtherwise.test(name) && !isCarried(name, kind) && name !== defaultsVariable,
     ),
   );
   const omitted = (isOfMachine: boolean): readonly Omission[] =>

@@ -17,7 +17,7 @@ import { Faults } from './faults.js';
 import { killAsLeader } from './kill-as-leader.js';
 import { linksOfMembers } from './leaderless.js';
 import { NextFailures } from './next-failures.js';
-import { MemberViews, noView } from '../../model/status/member-views.js';
+import { MemberViews, alarmsIn, noView } from '../../model/status/member-views.js';
 import type { MemberView } from '../../model/status/member-views.js';
 import { announceMember, dismissMember } from './membership.js';
 import type { MembershipView } from './membership.js';
@@ -233,6 +233,7 @@ export class Controller {
     );
     const plans = looks.map(({ handle }) => handle.plan);
     const otherMembers = withOthers ? await this.#members.findOthers(plans, nodes) : [];
+    const alarms = alarmsIn(views);
     const { token, size } = this.#plan;
     const { runtime } = this.#options;
     const { kind, discovery } = runtime;
@@ -241,11 +242,12 @@ export class Controller {
       schema: 1,
       name: this.#plan.name,
       runtime: kind,
-      ...judge(nodes, otherMembers),
+      ...judge(nodes, otherMembers, alarms),
       leader: leaderOf(nodes)?.name ?? null,
       discovery: discovery.url === undefined ? null : { url: discovery.url, token, size },
       nodes,
       ...(otherMembers.length === 0 ? {} : { otherMembers }),
+      ...(alarms.length === 0 ? {} : { alarms }),
       timings: this.#timings,
       ...storeFacts(this.#plan),
       ...(notes.length === 0 ? {} : { notes }),
@@ -294,14 +296,18 @@ export class Controller {
    * Adds a node, boots it, and waits until it takes a write; a central one joins as a member. What
    * does not come up, or is not wanted any more (`signal`), is taken back. Throws ClusterError.
    */
-  addNode(role: Role, signal: AbortSignal = new AbortController().signal): Promise<string> {
+  addNode(
+    role: Role,
+    signal: AbortSignal = new AbortController().signal,
+    user?: string,
+  ): Promise<string> {
     return this.#oneByOne(async () => {
       const { runtime, clock } = this.#options;
       const at = clock.wallTime();
       const placed = await runtime.place(planAddedNode(this.#plan, role));
       const environment =
         role === 'central'
-          ? await announceMember(placed, await this.#view(), this.#store)
+          ? await announceMember(placed, await this.#view(user), this.#store)
           : placed.environment;
       const plan = { ...placed, environment };
       this.#handles.set(plan.name, runtime.create(plan));
@@ -310,7 +316,7 @@ export class Controller {
         await this.#start(plan.name, signal);
         await this.#takesWrites(this.#handle(plan.name), signal);
       } catch (error) {
-        await this.#remove(this.#handle(plan.name));
+        await this.#remove(this.#handle(plan.name), user);
         throw undoneError(error);
       }
       this.#options.tell?.({ kind: 'member', node: plan.name, role, change: 'added' }, at);
@@ -319,11 +325,11 @@ export class Controller {
   }
 
   /** Ends a node and removes it; a central one leaves the cluster first. Throws ClusterError. */
-  removeNode(name: string, tell: Tell = () => undefined): Promise<void> {
+  removeNode(name: string, tell: Tell = () => undefined, user?: string): Promise<void> {
     return this.#oneByOne(async () => {
       const at = this.#options.clock.wallTime();
       const handle = this.#handle(name);
-      await this.#remove(handle, tell);
+      await this.#remove(handle, user, tell);
       const { role } = handle.plan;
       this.#options.tell?.({ kind: 'member', node: name, role, change: 'removed' }, at);
     });
@@ -391,7 +397,7 @@ export class Controller {
   }
 
   /** An election that is under way is waited for, and so is a leader that is slow: both end by themselves. */
-  async #view(): Promise<MembershipView> {
+  async #view(user: string | undefined): Promise<MembershipView> {
     const { clock } = this.#options;
     const deadline = clock.now() + electionLimitMs;
     let status = await this.status({ units: false });
@@ -399,7 +405,7 @@ export class Controller {
       await clock.sleep(lookMs);
       status = await this.status({ units: false });
     }
-    return { status, faults: this.faults.list(), wallTime: clock.wallTime() };
+    return { status, faults: this.faults.list(), wallTime: clock.wallTime(), user };
   }
 
   #end(handle: NodeHandle, tell: Tell): Promise<void> {
@@ -465,9 +471,13 @@ export class Controller {
     });
   }
 
-  async #remove(handle: NodeHandle, tell: Tell = () => undefined): Promise<void> {
+  async #remove(
+    handle: NodeHandle,
+    user: string | undefined,
+    tell: Tell = () => undefined,
+  ): Promise<void> {
     const { name, role } = handle.plan;
-    if (role === 'central') await dismissMember(handle.plan, await this.#view(), this.#store);
+    if (role === 'central') await dismissMember(handle.plan, await this.#view(user), this.#store);
     this.faults.forgetNode(name);
     this.faults.forgetLinks(name);
     // Whatever others are to know of its end goes to the cluster, which stays.
@@ -510,6 +520,7 @@ export class Controller {
       root: facts.root,
       raft: view.raft,
       ...(view.slowToAnswer === true ? { slowToAnswer: true } : {}),
+      ...(view.waitsForQuorum === true ? { waitsForQuorum: true } : {}),
       units: facts.units.map(unitStatus),
       ...(warnings.length === 0 ? {} : { warnings }),
       faults: this.faults.wordsOf(plan.name),

@@ -2,7 +2,13 @@
 // Reconfiguration"): first the cluster learns of the change, then the process follows.
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import { bringBack, explainMissing, nameFlag, countReachable } from '../../model/status/missing.js';
+import {
+  bringBack,
+  explainMissing,
+  nameFlag,
+  countReachable,
+  countVoters,
+} from '../../model/status/missing.js';
 import type { QuorumView } from '../../model/status/missing.js';
 import { isMemberOf } from '../../model/status/member-views.js';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
@@ -13,7 +19,11 @@ const patienceMs = 10_000;
 const pauseMs = 200;
 
 /** The cluster as it is when its members are to change. */
-export type MembershipView = QuorumView & { readonly status: ClusterStatus };
+export type MembershipView = QuorumView & {
+  readonly status: ClusterStatus;
+  /** NAME:PASSWORD of whoever asks for the change. */
+  readonly user?: string | undefined;
+};
 
 /**
  * Tells the cluster of a member that will come; gives the environment it has to be started with. One
@@ -28,21 +38,18 @@ export async function announceMember(
   const peerUrl = store.peerUrlOf(coming);
   const clientUrl = `http://${coming.address}:2379`;
   const urls = memberUrls(view, coming.name);
-  const added = await whenHealthy(view, coming.name, () => store.addMember(urls[0], peerUrl));
-  if (added?.kind === 'refused') {
-    // etcd takes none while another one is missing.
-    const remedies = bringBack(explainMissing(view).missing, view.status.name);
-    throw new ClusterError('E_FAILED', `the cluster refused a new member: ${added.why}`, {
-      remedies,
-    });
-  }
+  const added = await whenHealthy(view, undefined, () =>
+    store.addMember(urls[0], peerUrl, view.user),
+  );
+  if (added?.kind === 'refused')
+    throw refusalError('the cluster refused a new member', added.why, view);
   try {
     if (added === undefined) {
       const message = `${coming.name} cannot join: its cluster did not answer in time`;
       throw new ClusterError('E_FAILED', message);
     }
     // A member that is down counts as well: etcd compares this list with that of the cluster.
-    const others = (await listMembers(urls, store, `${coming.name} cannot join`))
+    const others = (await listMembers(urls, view, store, `${coming.name} cannot join`))
       .filter(({ peerUrls }) => !peerUrls.includes(peerUrl))
       .flatMap(({ id, name, peerUrls }) =>
         peerUrls.map((one) => `${name === '' ? id : name}=${one}`),
@@ -89,35 +96,53 @@ async function takeBack(
   on: { readonly urls: Urls; readonly store: StoreAdapter; readonly id?: string | undefined },
 ): Promise<void> {
   const { urls, store } = on;
-  const id = on.id ?? (await findMember(node, urls, store));
+  const id = on.id ?? (await findMember(node, urls, view, store));
   if (id === undefined) return;
   const removed = await whenHealthy(view, node.name, () =>
-    askAny(urls, (url) => store.removeMember(url, id)),
+    askAny(urls, (url) => store.removeMember(url, id, view.user)),
   );
   if (removed?.kind === 'done') return;
   const why = removed?.why ?? 'no answer';
-  throw new ClusterError('E_FAILED', `the cluster refused to remove ${node.name}: ${why}`);
+  throw refusalError(`the cluster refused to remove ${node.name}`, why, view, node.name);
+}
+
+/** etcd's own words, and what gets past them: a password, or the members that are missing, but for `leaving`. */
+function refusalError(
+  what: string,
+  why: string,
+  view: MembershipView,
+  leaving?: string,
+): ClusterError {
+  const wantsRoot =
+    /Insufficient credentials|user name is empty|permission denied|authentication failed/;
+  const missing = explainMissing(view).missing.filter(({ node }) => node !== leaving);
+  const remedies: readonly Remedy[] = wantsRoot.test(why)
+    ? ["give root's credentials, since authentication is on: --user root:PASSWORD"]
+    : bringBack(missing, view.status.name);
+  return new ClusterError('E_FAILED', `${what}: ${why}`, { remedies });
 }
 
 async function findMember(
   node: NodePlan,
   urls: Urls,
+  view: MembershipView,
   store: StoreAdapter,
 ): Promise<string | undefined> {
-  const members = await listMembers(urls, store, `${node.name} cannot be removed`);
+  const members = await listMembers(urls, view, store, `${node.name} cannot be removed`);
   return members.find((member) => isMemberOf(node, member, store))?.id;
 }
 
 /** `otherwise` is what cannot be done without the list. */
 async function listMembers(
   urls: Urls,
+  view: MembershipView,
   store: StoreAdapter,
   otherwise: string,
 ): Promise<readonly Member[]> {
-  const list = await askAny(urls, (url) => store.members(url));
+  const list = await askAny(urls, (url) => store.members(url, undefined, view.user));
   if (list?.kind === 'done') return list.value;
   const why = list?.why ?? 'no answer';
-  throw new ClusterError('E_FAILED', `${otherwise}: its cluster does not list its members: ${why}`);
+  throw refusalError(`${otherwise}: its cluster does not list its members`, why, view);
 }
 
 /** A member waits for one that will not come, and could not be told. */
@@ -136,21 +161,25 @@ function leftError(
 }
 
 /**
- * etcd takes changes when its members have been connected for five seconds, and says so until then. While another one
- * than `changed` is missing there is nothing to wait for.
+ * etcd takes changes when its members have been connected for five seconds, and says so until then. Where too few are
+ * left for a majority after the change there is nothing to wait for. Without `leaving` a member is added.
  */
 async function whenHealthy<T>(
   view: MembershipView,
-  changed: string,
+  leaving: string | undefined,
   ask: () => Promise<Told<T> | undefined>,
 ): Promise<Told<T> | undefined> {
-  const isWhole = explainMissing(view).missing.every(({ node }) => node === changed);
+  const { missing, slow } = explainMissing(view);
+  const lost = missing.filter(({ node }) => node !== leaving && !slow.includes(node)).length;
+  const { total } = countVoters(view.status);
+  const [staying, after] = leaving === undefined ? [total, total + 1] : [total - 1, total - 1];
+  const mayPass = lost === 0 || staying - lost > after / 2;
   const deadline = systemClock.now() + patienceMs;
   for (;;) {
     const answer = await ask();
     const why = answer?.kind === 'refused' ? answer.why : '';
     const isEarly = /unhealthy cluster|not enough started/.test(why);
-    if (!isEarly || !isWhole || systemClock.now() >= deadline) return answer;
+    if (!isEarly || !mayPass || systemClock.now() >= deadline) return answer;
     await systemClock.sleep(pauseMs);
   }
 }

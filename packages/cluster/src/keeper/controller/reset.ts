@@ -2,7 +2,7 @@
 import { ClusterError, errorMessage, poll } from '@corral/kit';
 import { emptyStore } from '../../model/ask-stores/contents.js';
 import { bootLimitMs } from '../../model/runtime/time-limit.js';
-import { leaderOf } from '../../model/status/status.js';
+import { judge, leaderOf } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { prove } from './boot.js';
 import type { Boot } from './boot.js';
@@ -25,7 +25,8 @@ export async function resetCluster(reset: Reset): Promise<void> {
   const status = await poll(
     async () => {
       const now = await reset.status();
-      return now.state === 'healthy' ? now : undefined;
+      // An alarm ends when the store is emptied.
+      return judge(now.nodes, now.otherMembers).state === 'healthy' ? now : undefined;
     },
     { clock, what: 'all nodes to be well', timeoutMs: bootLimitMs, intervalMaxMs: 50, signal },
   ).catch((error: unknown) => {

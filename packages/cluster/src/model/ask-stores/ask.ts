@@ -20,6 +20,7 @@ export type Silence = 'late' | 'none';
 type Question = {
   readonly method?: string;
   readonly body?: string;
+  readonly authorization?: string | undefined;
   readonly timeoutMs?: number;
   readonly clock?: Clock;
 };
@@ -28,7 +29,7 @@ const answerLimitMs = 1_000;
 
 /** Members are asked again and again: a new connection costs both sides more than the answer. */
 const kept = { keepAlive: true, maxFreeSockets: 2, timeout: 5_000 };
-/** Nothing secret is asked, and the authority of a member may be in no file of this machine. */
+/** The authority of a member may be in no file of this machine. Passwords go only to its own nodes. */
 const anyCertificate = { rejectUnauthorized: false };
 const connections = {
   http: new Agent(kept),
@@ -59,6 +60,7 @@ function send(
 ): Promise<ProbeAnswer | Silence | 'stale'> {
   return new Promise((resolve) => {
     const { method = 'GET', body, timeoutMs = answerLimitMs, clock = systemClock } = question;
+    const { authorization } = question;
     const type =
       body?.startsWith('{') === true ? 'application/json' : 'application/x-www-form-urlencoded';
     const end = (answer: ProbeAnswer | Silence | 'stale'): void => {
@@ -76,7 +78,10 @@ function send(
       {
         method,
         agent,
-        headers: body === undefined ? {} : { 'Content-Type': type },
+        headers: {
+          ...(body === undefined ? {} : { 'Content-Type': type }),
+          ...(authorization === undefined ? {} : { Authorization: authorization }),
+        },
       },
       (answer) => {
         const chunks: Buffer[] = [];
@@ -99,4 +104,9 @@ function send(
 /** Whether an etcd of any version answers there. */
 export async function answers(clientUrl: string): Promise<boolean> {
   return (await ask(`${clientUrl}/version`)) !== undefined;
+}
+
+/** The message of an error that either API sends as JSON. */
+export function messageOf(body: string): string {
+  return /"message":"([^"]*)"/.exec(body)?.[1] ?? body.trim();
 }

@@ -17,7 +17,14 @@ export type RaftAnswer = {
   readonly leaderId: string | undefined;
   /** It gets the log and does not vote. */
   readonly learner?: true;
+  /** It has had no quorum since its start, and its clients wait. */
+  readonly waitsForQuorum?: true;
+  /** Those of the whole cluster that it knows; absent without any. */
+  readonly alarms?: readonly RaisedAlarm[];
 };
+
+/** `alarm` is etcd's name for it: NOSPACE or CORRUPT. The id is hex. */
+export type RaisedAlarm = { readonly alarm: string; readonly memberId: string };
 
 export type Member = {
   /** Hex. */
@@ -51,11 +58,20 @@ export interface StoreAdapter {
   writeProof(url: string, value: string): Promise<ProofWrite | undefined>;
   /** Whether that key has this value. */
   hasProof(url: string, value: string): Promise<boolean>;
-  members(url: string, timeoutMs?: number): Promise<Told<readonly Member[]> | undefined>;
+  /** `user`, here and below, is NAME:PASSWORD of a root, for a store that has authentication on. */
+  members(
+    url: string,
+    timeoutMs?: number,
+    user?: string,
+  ): Promise<Told<readonly Member[]> | undefined>;
   /** The ids of members that do not vote; none without an answer. */
   learners(url: string, timeoutMs?: number): Promise<readonly string[]>;
   /** Gives its id, where that is told. */
-  addMember(url: string, peerUrl: string): Promise<Told<string | undefined> | undefined>;
+  addMember(
+    url: string,
+    peerUrl: string,
+    user?: string,
+  ): Promise<Told<string | undefined> | undefined>;
   /** Done also when it is gone already. */
-  removeMember(url: string, id: string): Promise<Told<undefined> | undefined>;
+  removeMember(url: string, id: string, user?: string): Promise<Told<undefined> | undefined>;
 }

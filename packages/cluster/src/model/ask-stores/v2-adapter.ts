@@ -1,12 +1,13 @@
 // A store as etcd 2.3 is asked, which ours is. (etcd 2.3 documentation, api.md and members_api.md)
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { ask, askOnce } from './ask.js';
+import { ask, askOnce, messageOf } from './ask.js';
 import type { ProbeAnswer, Silence } from './ask.js';
-import type { Member, RaftAnswer, StoreAdapter, Told } from './store-adapter.js';
-import { v3Adapter } from './v3-adapter.js';
+import type { Member, RaftAnswer, RaisedAlarm, StoreAdapter, Told } from './store-adapter.js';
+import { base64, v3Adapter } from './v3-adapter.js';
 
 const proofKey = '/v2/keys/corral/ready';
+const probePath = '/debug/member';
 const proofLimitMs = 8_000;
 const changeLimitMs = 10_000;
 /** The status of answers where users are switched on, and guests may not do that. */
@@ -46,20 +47,24 @@ export const v2Adapter: StoreAdapter = {
     });
   },
 
-  // The v2 list does not tell them; without the v3 API there are none.
-  learners: (url, timeoutMs) => v3Adapter.learners(url, timeoutMs),
+  // The v2 list does not tell them, and the v3 list may want a password.
+  async learners(url, timeoutMs = changeLimitMs) {
+    const probe = probeIn(await ask(`${url}${probePath}`, { timeoutMs }));
+    return probe?.learners ?? v3Adapter.learners(url, timeoutMs);
+  },
 
-  async addMember(url, peerUrl) {
+  async addMember(url, peerUrl, user) {
     const added = await ask(`${url}/v2/members`, {
       method: 'POST',
       body: JSON.stringify({ peerURLs: [peerUrl] }),
+      authorization: basic(user),
       timeoutMs: changeLimitMs,
     });
     return told(added, [201], ({ body }) => (JSON.parse(body) as Partial<MemberAnswer>).id);
   },
 
-  async removeMember(url, id) {
-    const asked = { method: 'DELETE', timeoutMs: changeLimitMs };
+  async removeMember(url, id, user) {
+    const asked = { method: 'DELETE', authorization: basic(user), timeoutMs: changeLimitMs };
     // 410: an earlier request, whose answer was lost, has removed it.
     return told(await ask(`${url}/v2/members/${id}`, asked), [204, 410], () => undefined);
   },
@@ -80,10 +85,48 @@ function told<T>(
   if (answer === undefined) return undefined;
   const { status, body } = answer;
   if (good.includes(status)) return { kind: 'done', value: read(answer) };
-  return { kind: 'refused', why: body, isFinal: status < 500 };
+  return { kind: 'refused', why: messageOf(body), isFinal: status < 500 };
+}
+
+function basic(user: string | undefined): string | undefined {
+  return user === undefined ? undefined : `Basic ${base64(user)}`;
+}
+
+/** (kv-raft, api/probe.ts) */
+type Probe = Pick<RaftAnswer, 'role' | 'term' | 'commit' | 'applied'> & {
+  readonly id: string;
+  readonly leader: string | null;
+  readonly serves: boolean;
+  readonly learners: readonly string[];
+  readonly alarms: readonly RaisedAlarm[];
+};
+
+/** Undefined for a store of an earlier release, which has no probe. */
+function probeIn(answer: ProbeAnswer | undefined): Probe | undefined {
+  const found = parse(answer?.body ?? '');
+  return 'serves' in found ? (found as Probe) : undefined;
 }
 
 async function raft(url: string, clock: Clock = systemClock): Promise<RaftAnswer | Silence> {
+  const answer = await askOnce(`${url}${probePath}`, { clock });
+  if (typeof answer === 'string') return answer;
+  const probe = probeIn(answer);
+  if (probe === undefined) return raftWithoutProbe(url, clock);
+  const { id, role, term, commit, applied, leader, serves, learners, alarms } = probe;
+  return {
+    role: leader === null ? 'candidate' : role,
+    term,
+    commit,
+    applied,
+    memberId: id,
+    leaderId: leader ?? undefined,
+    ...(learners.includes(id) ? { learner: true } : {}),
+    ...(serves ? {} : { waitsForQuorum: true }),
+    ...(alarms.length === 0 ? {} : { alarms }),
+  };
+}
+
+async function raftWithoutProbe(url: string, clock: Clock): Promise<RaftAnswer | Silence> {
   const [variables, any] = await Promise.all([
     askOnce(`${url}/debug/vars`, { clock }),
     askOnce(`${url}/v2/keys/`, { clock }),
@@ -120,7 +163,7 @@ type RaftVariables = {
 
 function parse(text: string): Readonly<Record<string, unknown>> {
   try {
-    return JSON.parse(text) as Record<string, unknown>;
+    return { ...(JSON.parse(text) as object) };
   } catch {
     return {};
   }

@@ -1,7 +1,7 @@
 // A real etcd, asked by the JSON gateway of its v3 API. (etcd 3.4 documentation, api_grpc_gateway.md)
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { ask, askOnce } from './ask.js';
+import { ask, askOnce, messageOf } from './ask.js';
 import type { ProbeAnswer, Silence } from './ask.js';
 import { peerUrlOf } from '../store-settings/etcd-plan.js';
 import type { RaftAnswer, StoreAdapter, Told } from './store-adapter.js';
@@ -33,8 +33,8 @@ export const v3Adapter: StoreAdapter = {
     return got?.body.includes(`"value":"${base64(value)}"`) === true;
   },
 
-  async members(url, timeoutMs = changeLimitMs) {
-    return told(await post(url, 'cluster/member/list', {}, timeoutMs), (list) =>
+  async members(url, timeoutMs = changeLimitMs, user) {
+    return told(await postAs(user, url, 'cluster/member/list', {}, timeoutMs), (list) =>
       membersIn(list).map(({ ID, name = '', peerURLs, clientURLs = [] }) => {
         return { id: hex(ID), name, peerUrls: peerURLs, clientUrls: clientURLs };
       }),
@@ -47,16 +47,16 @@ export const v3Adapter: StoreAdapter = {
     return membersIn(list).flatMap(({ ID, isLearner }) => (isLearner === true ? [hex(ID)] : []));
   },
 
-  async addMember(url, peerUrl) {
-    const added = await post(url, 'cluster/member/add', { peerURLs: [peerUrl] }, changeLimitMs);
+  async addMember(url, peerUrl, user) {
+    const added = await postAs(user, url, 'cluster/member/add', { peerURLs: [peerUrl] });
     return told(added, ({ body }) => {
       return hex((JSON.parse(body) as { readonly member: MemberAnswer }).member.ID);
     });
   },
 
-  async removeMember(url, id) {
+  async removeMember(url, id, user) {
     const asked = { ID: BigInt(`0x${id}`).toString() };
-    const removed = await post(url, 'cluster/member/remove', asked, changeLimitMs);
+    const removed = await postAs(user, url, 'cluster/member/remove', asked);
     // An earlier request, whose answer was lost, has removed it.
     if (removed?.body.includes('etcdserver: member not found') === true) {
       return { kind: 'done', value: undefined };
@@ -79,6 +79,8 @@ type StatusAnswer = {
   readonly raftTerm?: string;
   readonly raftIndex?: string;
   readonly raftAppliedIndex?: string;
+  /** Alarms are among them: `memberID:123 alarm:NOSPACE`. */
+  readonly errors?: readonly string[];
   readonly isLearner?: boolean;
 };
 
@@ -91,6 +93,10 @@ async function raft(url: string, clock: Clock = systemClock): Promise<RaftAnswer
   const status = JSON.parse(answer.body) as StatusAnswer;
   const { header, leader = '0', raftTerm = '0', raftIndex = '0', raftAppliedIndex = '0' } = status;
   const isLeader = leader === header.member_id;
+  const alarms = (status.errors ?? []).flatMap((error) => {
+    const [, id, alarm] = /memberID:\s*(\d+)\s+alarm:\s*(\w+)/.exec(error) ?? [];
+    return id === undefined || alarm === undefined ? [] : [{ alarm, memberId: hex(id) }];
+  });
   return {
     role: isLeader ? 'leader' : leader === '0' ? 'candidate' : 'follower',
     term: Number(raftTerm),
@@ -99,6 +105,7 @@ async function raft(url: string, clock: Clock = systemClock): Promise<RaftAnswer
     memberId: hex(header.member_id),
     leaderId: leader === '0' ? undefined : hex(leader),
     ...(status.isLearner === true ? { learner: true } : {}),
+    ...(alarms.length === 0 ? {} : { alarms }),
   };
 }
 
@@ -107,9 +114,28 @@ function post(
   path: string,
   message: object,
   timeoutMs?: number,
+  authorization?: string,
 ): Promise<ProbeAnswer | undefined> {
   const limit = timeoutMs === undefined ? {} : { timeoutMs };
-  return ask(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(message), ...limit });
+  const body = JSON.stringify(message);
+  return ask(`${url}/v3/${path}`, { method: 'POST', body, authorization, ...limit });
+}
+
+/** Logs in first, where there is a user and authentication is on. A login that fails is the response. */
+async function postAs(
+  user: string | undefined,
+  url: string,
+  path: string,
+  message: object,
+  timeoutMs = changeLimitMs,
+): Promise<ProbeAnswer | undefined> {
+  if (user === undefined) return post(url, path, message, timeoutMs);
+  const [name, password = ''] = user.split(/:(.*)/s);
+  const login = await post(url, 'auth/authenticate', { name, password }, timeoutMs);
+  const isOff = login?.body.includes('authentication is not enabled') === true;
+  if (login?.status !== 200 && !isOff) return login;
+  const { token } = JSON.parse(login?.body ?? '{}') as { readonly token?: string };
+  return post(url, path, message, timeoutMs, token);
 }
 
 /** Users are switched on. */
@@ -129,10 +155,6 @@ function told<T>(
 
 function membersIn({ body }: ProbeAnswer): readonly MemberAnswer[] {
   return (JSON.parse(body) as { readonly members: readonly MemberAnswer[] }).members;
-}
-
-function messageOf(body: string): string {
-  return /"message":"([^"]*)"/.exec(body)?.[1] ?? body.trim();
 }
 
 function hex(id: string): string {

@@ -5,12 +5,13 @@ import { ClusterError } from '@corral/kit';
 import { nodeAddress } from '../plan/addresses.js';
 import { checkRoom, checkSpec } from './check-spec.js';
 import { hostnameOf, inspectCloudConfig, lineOfKey } from '../plan/cloud-config.js';
-import { builtInName, presetOf, specOf } from './up-command.js';
+import { presetOf, specOf } from './up-command.js';
 import { openDoorUrl, portBehindOpenDoor } from '../plan/doors.js';
-import { defaultCloudConfigs } from '../plan/presets.js';
+import { builtInName, defaultCloudConfigs } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
 import { publicHost, publicToken } from '../plan/discovery-url.js';
 import { askedSet, inspectSettings, withSet } from '../store-settings/asked-settings.js';
+import { withDefaultsOf, withUsualDefaults } from '../store-settings/defaults-setting.js';
 import { planMeeting, planStore } from '../store-settings/store-plan.js';
 import { askedFailover, withFailover } from '../store-settings/failover-setting.js';
 import { enablesV3, wantsV3, withV3 } from '../store-settings/v3-setting.js';
@@ -57,7 +58,8 @@ export function makePlan(
   const scene = { ...given, runtime };
   const nodes: NodePlan[] = [];
   for (let i = 1; i <= spec.central; i += 1) {
-    nodes.push(planNode(spec, 'central', i, scene));
+    const node = planNode(spec, 'central', i, scene);
+    nodes.push(spec.store === 'etcd' ? node : withUsualDefaults(node));
   }
   for (let i = 1; i <= spec.workers; i += 1) {
     nodes.push(planNode(spec, 'worker', i, scene));
@@ -109,7 +111,7 @@ export function planAddedNode(plan: ClusterPlan, role: Role): NodePlan {
     set: askedSet(plan),
     ignoreUnknown: true,
   };
-  const node = planNode(spec, role, index, plan);
+  const node = withDefaultsOf(plan, planNode(spec, role, index, plan));
   return withStore(node, meetingOf(plan), centralOf([...plan.nodes, node])).node;
 }
 

@@ -1,6 +1,6 @@
 // The command line that asks for a cluster, for errors that advise to boot it in another way.
 import { shellWord } from '@corral/kit';
-import { architectures, presets } from '../plan/presets.js';
+import { architectures, builtInName, presets } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
 import { hasUnknownKeys } from '../plan/cloud-config.js';
 import { askedSet, setOptions } from '../store-settings/asked-settings.js';
@@ -8,11 +8,6 @@ import { askedFailover } from '../store-settings/failover-setting.js';
 import type { CloudConfigFile, ClusterPlan, ClusterSpec, Role } from '../plan/cluster-plan.js';
 
 const roles = ['central', 'worker'] as const;
-
-/** The file that a role has where none is given. */
-export function builtInName(role: Role, preset: Preset = 'plain'): string {
-  return preset === 'plain' ? `built-in ${role}.yaml` : `built-in ${preset} ${role}.yaml`;
-}
 
 /** Undefined for a file of the user's. */
 function presetOfFile(role: Role, file: CloudConfigFile | undefined): Preset | undefined {
@@ -56,7 +51,8 @@ export function upCommand(spec: ClusterSpec, more = ''): `corral up ${string}` {
 }
 
 /** The specification of a cluster like one that is there. */
-export function specOf({ name, runtime, nodes, etcd, data }: ClusterPlan): ClusterSpec {
+export function specOf(plan: ClusterPlan): ClusterSpec {
+  const { name, runtime, nodes, etcd, data } = plan;
   const of = (role: Role): ClusterPlan['nodes'] => nodes.filter((node) => node.role === role);
   const cloudConfigs = Object.fromEntries(
     roles.flatMap((role) =>
@@ -76,7 +72,7 @@ export function specOf({ name, runtime, nodes, etcd, data }: ClusterPlan): Clust
     ...(etcd === undefined ? {} : { store: 'etcd' as const }),
     ...(failover === undefined ? {} : { failover }),
     ...(data === undefined ? {} : { from: data.path }),
-    set: askedSet({ nodes }),
+    set: askedSet(plan),
     ignoreUnknown: nodes.some(hasUnknownKeys),
   };
 }

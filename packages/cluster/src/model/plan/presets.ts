@@ -155,3 +155,8 @@ export const defaultCloudConfigs = {
 export type Preset = keyof typeof defaultCloudConfigs;
 
 export const presets = Object.keys(defaultCloudConfigs) as readonly Preset[];
+
+/** The file that a role has where none is given. */
+export function builtInName(role: 'central' | 'worker', preset: Preset = 'plain'): string {
+  return preset === 'plain' ? `built-in ${role}.yaml` : `built-in ${preset} ${role}.yaml`;
+}

@@ -1,17 +1,25 @@
 // Asks the members of a store for the status of a cluster, each once and with a time limit: those of its nodes, and
 // those that run on no node, which a list of members tells.
 import type { Clock } from '@corral/kit';
-import type { Member, RaftAnswer, StoreAdapter } from '../ask-stores/store-adapter.js';
+import type { Member, RaftAnswer, RaisedAlarm, StoreAdapter } from '../ask-stores/store-adapter.js';
 import type { NodePlan } from '../plan/cluster-plan.js';
-import type { NodeStatus, OtherMember } from './status.js';
+import type { Alarm, NodeStatus, OtherMember } from './status.js';
 
-export type MemberView = Pick<NodeStatus, 'raft' | 'memberId' | 'slowToAnswer'>;
+export type MemberView = Pick<
+  NodeStatus,
+  'raft' | 'memberId' | 'slowToAnswer' | 'waitsForQuorum'
+> & {
+  readonly alarms?: readonly RaisedAlarm[];
+};
 
 /** One that is not asked, or is no member. */
 export const noView: MemberView = { raft: null, memberId: null };
 
 type AskedStore = Pick<StoreAdapter, 'members' | 'learners' | 'raft' | 'peerUrlOf'>;
-type Asked = Pick<NodeStatus, 'clientUrls' | 'memberId' | 'raft' | 'slowToAnswer'>;
+type Asked = Pick<
+  NodeStatus,
+  'clientUrls' | 'memberId' | 'raft' | 'slowToAnswer' | 'waitsForQuorum'
+>;
 
 /** As long as a node has for its answer. */
 const listLimitMs = 1_000;
@@ -46,9 +54,17 @@ export class MemberViews {
         const last = this.#last.get(node);
         if (answer === 'late') return [node, viewOfSlow(last, answers)];
         this.#last.set(node, answer);
-        const { memberId, role, term, commit, applied, learner } = answer;
+        const { memberId, role, term, commit, applied, learner, waitsForQuorum, alarms } = answer;
         const more = learner === true ? { learner } : {};
-        return [node, { memberId, raft: { role, term, commit, applied, ...more } }];
+        return [
+          node,
+          {
+            memberId,
+            raft: { role, term, commit, applied, ...more },
+            ...(waitsForQuorum && { waitsForQuorum }),
+            ...(alarms && { alarms }),
+          },
+        ];
       }),
     );
   }
@@ -89,6 +105,17 @@ export class MemberViews {
   }
 }
 
+/** As the member knows them that has applied the most: one that is cut off remembers alarms that are over. */
+export function alarmsIn(views: ReadonlyMap<string, MemberView>): readonly Alarm[] {
+  const [newest] = [...views.values()]
+    .filter(({ raft, slowToAnswer }) => raft !== null && slowToAnswer !== true)
+    .sort((a, b) => (b.raft?.applied ?? 0) - (a.raft?.applied ?? 0));
+  return (newest?.alarms ?? []).map(({ alarm, memberId }) => {
+    const [node = null] = [...views].find(([, view]) => view.memberId === memberId) ?? [];
+    return { alarm, memberId, node };
+  });
+}
+
 /** Followers hear their leader many times a second; what it had applied once it still has. */
 function viewOfSlow(last: RaftAnswer | undefined, answers: readonly RaftAnswer[]): MemberView {
   const memberId = last?.memberId ?? null;
@@ -120,6 +147,8 @@ export function isMemberOf(
 
 /** The node that has applied the most has the newest list. */
 function newestOf(nodes: readonly Asked[]): Asked | undefined {
-  const answering = nodes.filter(({ raft, slowToAnswer }) => raft !== null && !slowToAnswer);
+  const answering = nodes.filter(
+    ({ raft, slowToAnswer, waitsForQuorum }) => raft !== null && !slowToAnswer && !waitsForQuorum,
+  );
   return answering.sort((a, b) => (b.raft?.applied ?? 0) - (a.raft?.applied ?? 0))[0];
 }

@@ -34,6 +34,8 @@ export type NodeStatus = {
    * `raft` is null then, but for a leader whose followers say that it leads. Left out where it is not so.
    */
   readonly slowToAnswer?: true;
+  /** Its store has had no quorum since it started, and holds the requests of clients until then, as etcd does. */
+  readonly waitsForQuorum?: true;
   readonly units: readonly UnitStatus[];
   /** What its last start has to say of its cloud-config; absent where there is nothing. */
   readonly warnings?: readonly string[];
@@ -60,6 +62,16 @@ export type OtherMember = {
   readonly raft: Pick<NonNullable<NodeStatus['raft']>, 'role' | 'term'> | null;
 };
 
+/** An alarm of the v3 API. While it is active, all members refuse v3 writes. */
+export type Alarm = {
+  /** etcd's name for it: NOSPACE or CORRUPT. */
+  readonly alarm: string;
+  /** Of the member that raised it. */
+  readonly memberId: string;
+  /** That member's node; null where it is none, or does not respond. */
+  readonly node: string | null;
+};
+
 export type StepTiming = { readonly name: string; readonly ms: number };
 
 export type ClusterStatus = {
@@ -68,7 +80,7 @@ export type ClusterStatus = {
   readonly runtime: 'process' | 'docker';
   /**
    * `healthy` and `no-quorum` are claimed only where they were seen; where members are slow to answer and
-   * a quorum is possible it is `degraded`.
+   * a quorum is possible it is `degraded`, and so it is during an alarm.
    */
   readonly state: 'healthy' | 'degraded' | 'no-quorum' | 'stopped';
   /** That many central nodes can be lost for certain. */
@@ -82,6 +94,8 @@ export type ClusterStatus = {
   readonly nodes: readonly NodeStatus[];
   /** They count for the majority, too; left out where there are none. */
   readonly otherMembers?: readonly OtherMember[];
+  /** Left out where there are none. */
+  readonly alarms?: readonly Alarm[];
   readonly timings: { readonly total: number; readonly steps: readonly StepTiming[] };
   /** The machine's own etcd, where the members run that; left out where they run our store. */
   readonly etcd?: RealEtcd;
@@ -96,7 +110,7 @@ export type ClusterStatus = {
 };
 
 /** The facts that decide over a majority. */
-type Stance = Pick<NodeStatus, 'role' | 'state'> & {
+type Stance = Pick<NodeStatus, 'role' | 'state' | 'waitsForQuorum'> & {
   readonly raft: Pick<NonNullable<NodeStatus['raft']>, 'role' | 'term' | 'learner'> | null;
 };
 type Judged = Stance & Pick<NodeStatus, 'name' | 'faults' | 'slowToAnswer'>;
@@ -135,9 +149,10 @@ export function withOthers<N extends Judged>(status: {
 export function servingOf<N extends Stance>(nodes: readonly N[]): readonly N[] {
   const term = leaderOf(nodes)?.raft?.term;
   return nodes.filter(
-    ({ role, state, raft }) =>
+    ({ role, state, raft, waitsForQuorum }) =>
       role === 'central' &&
       state === 'running' &&
+      waitsForQuorum !== true &&
       raft !== null &&
       raft.term === term &&
       raft.role !== 'candidate',
@@ -163,6 +178,7 @@ export function haveApplied(
 export function judge(
   own: readonly Judged[],
   otherMembers: readonly OtherMember[] = [],
+  alarms: readonly Alarm[] = [],
 ): Pick<ClusterStatus, 'state' | 'tolerates'> {
   const nodes = withOthers({ nodes: own, otherMembers });
   const central = votersOf(nodes);
@@ -178,7 +194,7 @@ export function judge(
       state === 'running' && raft?.role !== 'candidate' && faults.length === 0 && !slowToAnswer,
   );
   return {
-    state: isWhole && serving === central.length ? 'healthy' : 'degraded',
+    state: isWhole && serving === central.length && alarms.length === 0 ? 'healthy' : 'degraded',
     tolerates: serving - majority,
   };
 }

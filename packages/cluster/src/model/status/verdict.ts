@@ -1,5 +1,6 @@
 // The verdict over a cluster in words, as `corral status` and the dashboard begin. Pure, also for pages in a browser.
 import type { FaultRecord } from '@corral/trials';
+import { describeAlarms } from './alarms.js';
 import { countReachable, countVoters } from './missing.js';
 import { hasQuorum, servingOf, votersOf, withOthers } from './status.js';
 import type { ClusterStatus } from './status.js';
@@ -18,6 +19,21 @@ export type Verdict = {
 };
 
 export function describeVerdict(view: VerdictView): Verdict {
+  const { title, words } = describeMembers(view);
+  const alarms = describeAlarms(view.status);
+  if (alarms.length === 0) return { title, words };
+  if (title === 'NO QUORUM') return { title, words: [words, ...alarms].join(' · ') };
+  // That the members could write is of no use to anybody now.
+  const members = words.replace(/ · writes are possible$/, '');
+  return {
+    title: 'DEGRADED',
+    words: [...alarms, title === 'SLOW TO ANSWER' ? `slow to answer: ${members}` : members].join(
+      ' · ',
+    ),
+  };
+}
+
+function describeMembers(view: VerdictView): Verdict {
   const { status } = view;
   switch (status.state) {
     case 'healthy':

@@ -1,8 +1,14 @@
 // Settings that all members of a cluster share: those that it was asked for with, and what becomes of those in
 // cloud-configs. Pure.
-import { ClusterError, nearestName } from '@corral/kit';
+import { ClusterError, nearestName, parseGoBoolean } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import { contradictionIn, judgeSetting, settingNamed, variableOf } from '@corral/kv-raft/settings';
+import {
+  contradictionIn,
+  judgeSetting,
+  needsV3,
+  settingNamed,
+  variableOf,
+} from '@corral/kv-raft/settings';
 import { placeOf } from '../plan/cloud-config.js';
 import type {
   ClusterPlan,
@@ -11,7 +17,9 @@ import type {
   PlanWarning,
   StoreKind,
 } from '../plan/cluster-plan.js';
+import { defaultsVariable, usualDefaults } from './defaults-setting.js';
 import { storeFileVariables, storeSettings, storeVariables } from './store-settings.js';
+import { servesV3 } from './v3-setting.js';
 
 type Settings = NonNullable<ClusterSpec['set']>;
 
@@ -19,14 +27,25 @@ type Settings = NonNullable<ClusterSpec['set']>;
 const ofOptions = ['ETCD_ENABLE_V3', 'ETCD_FAILOVER'];
 
 /** What the cluster was asked for; undefined: nothing. Members that are added get the same. */
-export function askedSet({ nodes }: Pick<ClusterPlan, 'nodes'>): Settings | undefined {
-  const environment = nodes.find(({ role }) => role === 'central')?.environment ?? {};
-  const asked = Object.entries(environment)
+export function askedSet({
+  nodes,
+  etcd,
+}: Pick<ClusterPlan, 'nodes' | 'etcd'>): Settings | undefined {
+  const member = nodes.find(({ role }) => role === 'central');
+  if (member === undefined) return undefined;
+  const asked = Object.entries(member.environment)
     .filter(([variable]) => !ofOptions.includes(variable))
+    .filter(([variable, value]) => variable !== defaultsVariable || value !== usualDefaults(member))
     .map(([variable, value]) => [settingNamed(variable), value] as const)
+    // Earlier releases stored it, and ignored it.
+    .filter((setting) => etcd !== undefined || !turnsV2Off(setting))
     // The node has its name there, and an added member how it joined.
     .filter(([name, value]) => judgeSetting(name, value, 'corral').kind !== 'own');
   return asked.length === 0 ? undefined : Object.fromEntries(asked);
+}
+
+function turnsV2Off([name, value]: Setting): boolean {
+  return name === 'enable-v2' && parseGoBoolean(value) === false;
 }
 
 /** Wins over the cloud-config. Workers have no store of their own. */
@@ -72,6 +91,15 @@ export function checkSet(spec: ClusterSpec, commandWith: CommandWith): void {
       const why = 'it has to be true: only a cloud-config turns the v3 API off';
       throw refusal([name, value], why, ['set it in a cloud-config']);
     }
+    if (turnsV2Off([name, value]) && store === 'corral') {
+      const why =
+        'a cluster always serves the v2 API: its boot, fleet, locksmith and flannel use it';
+      throw refusal([name, value], why, [
+        'leave it out',
+        'use a real etcd, where it works: --store etcd',
+        'run one member without v2 and without a cluster: etcd --data-dir DIRECTORY',
+      ]);
+    }
     if (judged.kind === 'unknown' && store === 'corral') {
       throw noSuchSetting(spec, [name, value], { ...judged, whose: 'etcd' }, commandWith);
     }
@@ -115,14 +143,26 @@ export function inspectSettings(
   spec: Pick<ClusterSpec, 'set' | 'store'>,
 ): readonly PlanWarning[] {
   const { set = {}, store = 'corral' } = spec;
+  const hasV3 = store === 'etcd' || servesV3({ nodes });
   const warnings = entriesOf(set).flatMap(([name, value]) => {
-    const judged = judgeSetting(name, value, store);
-    const text = `--set ${name}=${value} changes nothing`;
-    return judged.kind === 'idle' ? [{ text: `${text}: ${judged.why}` }] : [];
+    const why = whyIdle([name, value], store, hasV3);
+    return why === undefined ? [] : [{ text: `--set ${name}=${value} changes nothing: ${why}` }];
   });
   const members = nodes.filter(({ role }) => role === 'central');
   return [...warnings, ...members.flatMap((node) => inspectMember(node, set, store))];
 }
+
+/** Why a setting of `--set` has no effect on the members; undefined where it has one. */
+function whyIdle([name, value]: Setting, store: StoreKind, hasV3: boolean): string | undefined {
+  const judged = judgeSetting(name, value, store);
+  if (judged.kind === 'idle') return judged.why;
+  if (name.startsWith('proxy-')) {
+    return "--set is for members, and only proxies read this. Set it in the workers' cloud-config";
+  }
+  return !hasV3 && needsV3(name) ? withoutV3 : undefined;
+}
+
+const withoutV3 = 'the members read it only when they serve the v3 API';
 
 function inspectMember(node: NodePlan, set: Settings, store: StoreKind): readonly PlanWarning[] {
   const inFiles = storeFileVariables(node);
@@ -148,8 +188,12 @@ function inspectMember(node: NodePlan, set: Settings, store: StoreKind): readonl
       case 'wrong':
         throw new ClusterError('E_CLOUD_CONFIG', `${setting}: it has to be ${judged.wanted}`);
       case 'own':
-      case 'counts':
         return [];
+      case 'counts': {
+        const isRead =
+          store === 'etcd' || !needsV3(settingNamed(variable)) || servesV3({ nodes: [node] });
+        return isRead ? [] : [{ text: `${setting} changes nothing: ${withoutV3}` }];
+      }
     }
   });
   const why = contradictionIn(new Map([...(storeVariables(node) ?? []), ...inFiles]));

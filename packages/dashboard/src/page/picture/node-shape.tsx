@@ -20,6 +20,7 @@ const signs: Readonly<Partial<Record<Condition, string>>> = {
   stopped: 'M-3-3H3V3H-3Z',
   'cut off': 'M-5 0H-2M2 0H5',
   'slow to answer': 'M0-4V0H3',
+  waiting: 'M0-4V0H3',
   silent: 'M0-4V1M0 4V4.2',
 };
 

@@ -1,4 +1,5 @@
 // The verdict over the cluster, which stands above every view: how it is, who leads, and what heals it.
+import { alarmAdvice, clearAlarms } from '@corral/cluster/status';
 import { computed } from '@preact/signals';
 import { give } from '../orders/give.js';
 import { Button, ErrorLine } from '../common/pieces.js';
@@ -34,6 +35,13 @@ export function Verdict() {
       </p>
       {words !== '' && <p class="aside">{words}</p>}
       <Leader />
+      {status.alarms !== undefined && (
+        <details class="aside alarm">
+          <summary>How to clear the alarm</summary>
+          <p>{alarmAdvice(status)}</p>
+          <pre>{clearAlarms(status).join('\n')}</pre>
+        </details>
+      )}
       {faults.length > 0 && (
         <Button onPress={() => give({ kind: 'heal', target: {} })}>Heal all</Button>
       )}

@@ -1,5 +1,5 @@
 // The condition of each node in one or two words, and the verdict over all of them as a headline. Pure.
-import { describeVerdict, explainAbsent } from '@corral/cluster/status';
+import { alarmNames, describeVerdict, explainAbsent } from '@corral/cluster/status';
 import type { ClusterStatus, NodeStatus } from '@corral/cluster';
 import type { Standing } from '../../server/wire.js';
 import { faultTitle, listed } from '@corral/cluster/words';
@@ -11,6 +11,8 @@ export type Condition =
   | 'stopped'
   | 'cut off'
   | 'slow to answer'
+  /** It has had no quorum since its start, and serves no client. */
+  | 'waiting'
   /** It runs, but does not answer. */
   | 'silent';
 
@@ -31,7 +33,7 @@ export function conditionsOf(
 }
 
 function conditionOf(
-  { state, slowToAnswer, faults }: NodeStatus,
+  { state, slowToAnswer, waitsForQuorum, faults }: NodeStatus,
   why: string | undefined,
 ): Condition {
   if (state !== 'running') return state;
@@ -39,6 +41,7 @@ function conditionOf(
   if (faults.includes('no-leader')) return 'well';
   if (why?.startsWith('cut off') === true) return 'cut off';
   if (slowToAnswer === true) return 'slow to answer';
+  if (waitsForQuorum === true) return 'waiting';
   return why === undefined ? 'well' : 'silent';
 }
 
@@ -72,10 +75,11 @@ export function headlineOf(standing: Standing, wallTime: number): Headline {
 function restOf(standing: Standing, title: keyof typeof titles, wallTime: number): string {
   const conditions = [...conditionsOf(standing, wallTime)];
   if (title === 'SLOW TO ANSWER') return `: ${listed(conditions.map(([name]) => name))}`;
-  const reasons =
+  const ofNodes =
     conditions.length > 0
       ? conditions.map(([name, condition]) => `${name} ${condition}`)
       : standing.faults.map(({ spec }) => faultTitle(spec));
+  const reasons = [...alarmNames(standing.status).map((name) => `alarm ${name}`), ...ofNodes];
   const more = reasons.length - reasonsMax;
   const shown = [...reasons.slice(0, reasonsMax), ...(more > 0 ? [`${more} more`] : [])];
   return shown.length === 0 ? '' : `: ${shown.join(', ')}`;

@@ -4,7 +4,7 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import { errorMessage, pathForLog } from '@corral/kit';
 import type { Clock, Logger, WholeRequest } from '@corral/kit';
 import { AuthChanges } from './auth-changes.js';
-import { Gate } from '../../auth/gate.js';
+import { Gate, rootOfBoth } from '../../auth/gate.js';
 import { BcryptHasher } from '../../auth/hasher.js';
 import type { PasswordHasher } from '../../auth/hasher.js';
 import { Passwords } from '../../auth/passwords.js';
@@ -90,7 +90,7 @@ export class App implements Answerer {
     const longAnswers = new LongAnswers({ clock, defer });
     this.#keys = { backend, clock, watches, longAnswers, gate, limits, doubts };
     this.#auth = { backend, gate, changes: new AuthChanges(backend, passwords), logger };
-    this.#status = { backend, gate, clock, commandLine, metrics, v3 };
+    this.#status = { backend, gate: rootOfBoth(gate, v3?.root), clock, commandLine, metrics, v3 };
     const headLimits = limits.headBytes + limits.urlBytes + limits.headers;
     this.#isPlain = options.servesV2 !== false && headLimits + options.corsOrigins.length === 0;
   }
@@ -202,7 +202,7 @@ export class App implements Answerer {
     response: ServerResponse,
     { path, query }: Target,
   ): Promise<void> {
-    const { backend, v3, servesV2 = true, profiling = false } = this.#options;
+    const { v3, servesV2 = true, profiling = false } = this.#options;
     const clean = cleanUrlPath(path);
     if (clean !== path) {
       redirect(request, response, clean, query);
@@ -211,7 +211,7 @@ export class App implements Answerer {
     } else if (path === '/v2/keys' || path.startsWith('/v2/keys/')) {
       await handleKeys(this.#keys, request, response, path, query);
     } else if (path === '/v2/members' || path.startsWith('/v2/members/')) {
-      await handleMembers(backend, this.#keys.gate, request, response, path);
+      await handleMembers(this.#status, request, response, path);
     } else if (
       path.startsWith('/v2/auth/') &&
       (await handleAuth(this.#auth, request, response, path))

@@ -4,7 +4,7 @@ import type { Logger } from '@corral/kit';
 import type { AuthChanges, Changed } from './auth-changes.js';
 import { roleBody } from '../../auth/auth-data.js';
 import type { Role, User } from '../../auth/auth-data.js';
-import type { Gate } from '../../auth/gate.js';
+import type { Gate, RootGate } from '../../auth/gate.js';
 import type { Backend } from '../../member/backend.js';
 import { isEmpty, readRoleBody, readUserBody } from './auth-body.js';
 import { readBody } from './body.js';
@@ -76,7 +76,7 @@ export async function handleAuth(
 
 /** True when the sender is root, or auth is off; else the answer has been sent. */
 export async function admitRoot(
-  gate: Gate,
+  gate: RootGate,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<boolean> {

@@ -3,19 +3,25 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { errorMessage } from '@corral/kit';
 import type { Backend, Member, MemberOutcome, MemberRefusal } from '../../member/backend.js';
 import { parseUrl } from '../../config/urls.js';
-import type { Gate } from '../../auth/gate.js';
+import type { RootGate } from '../../auth/gate.js';
 import { admitRoot } from './auth-routes.js';
 import { readBody } from './body.js';
 import { goJsonError } from './json-error.js';
 import { goField, goJson } from './json.js';
 import { failureText, sendMessage, sendMethodNotAllowed, sendText } from './reply.js';
+import type { V3Routes } from './v3-service.js';
 
 const jsonBytesMax = 1024 * 1024;
 
+type MembersOptions = {
+  readonly backend: Backend;
+  readonly gate: RootGate;
+  readonly v3?: V3Routes | undefined;
+};
+
 /** `path` begins with /v2/members. */
 export async function handleMembers(
-  backend: Backend,
-  gate: Gate,
+  { backend, gate, v3 }: MembersOptions,
   request: IncomingMessage,
   response: ServerResponse,
   path: string,
@@ -23,6 +29,7 @@ export async function handleMembers(
   const { method } = request;
   const tail = path.slice('/v2/members'.length).replace(/^\//, '');
   const changes = method === 'POST' || method === 'PUT' || method === 'DELETE';
+  if (changes && v3 !== undefined && !(await catchUp(backend, response))) return;
   if (changes && !(await admitRoot(gate, request, response))) return;
   switch (method) {
     case 'GET':
@@ -53,6 +60,17 @@ export async function handleMembers(
     default:
       sendMethodNotAllowed(response, 'GET,POST,DELETE,PUT');
   }
+}
+
+/** A member that lags may not know yet that v3 authentication is on. False when a response has been sent. */
+async function catchUp(backend: Backend, response: ServerResponse): Promise<boolean> {
+  let outcome = await backend.readBarrierV3();
+  // A change of the v2 API outlasts an election.
+  if (!outcome.ok && outcome.failure === 'E_RAFT_LEADER_CHANGED') {
+    outcome = await backend.readBarrierV3();
+  }
+  if (!outcome.ok) sendMessage(response, backend.clusterId, 500, failureText(outcome.failure));
+  return outcome.ok;
 }
 
 export function renderMember(member: Member): string {

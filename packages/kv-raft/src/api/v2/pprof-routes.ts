@@ -6,12 +6,12 @@ import { Session } from 'node:inspector/promises';
 import { pipeline } from 'node:stream/promises';
 import { getHeapSnapshot } from 'node:v8';
 import type { Clock } from '@corral/kit';
-import type { Gate } from '../../auth/gate.js';
+import type { RootGate } from '../../auth/gate.js';
 import { admitRoot } from './auth-routes.js';
 import { plainType, sendMethodNotAllowed, sendPlain, sendText } from './reply.js';
 
 export type ProfilingOptions = {
-  readonly gate: Gate;
+  readonly gate: RootGate;
   readonly clock: Clock;
   readonly commandLine: readonly string[];
 };

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { goDuration } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import type { Gate } from '../../auth/gate.js';
+import type { RootGate } from '../../auth/gate.js';
 import type { Backend } from '../../member/backend.js';
 import { admitRoot } from './auth-routes.js';
 import { readBody } from './body.js';
@@ -16,7 +16,7 @@ import type { HealthAnswer, V3Routes } from './v3-service.js';
 
 export type StatusOptions = {
   readonly backend: Backend;
-  readonly gate: Gate;
+  readonly gate: RootGate;
   readonly clock: Clock;
   readonly commandLine: readonly string[];
   readonly metrics: HttpMetrics;

@@ -1,6 +1,7 @@
 // The v3 API as the rest of a member sees it: connections of its own, and routes among those of HTTP/1.1.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { TakeHttp2 } from '@corral/kit';
+import type { RootGate } from '../../auth/gate.js';
 
 export interface V3Service {
   readonly routes: V3Routes;
@@ -26,6 +27,10 @@ export type V3Routes = {
   readonly turnAway: (response: ServerResponse, path: string) => boolean;
   /** Undefined for a path that is no health check. */
   readonly health: (path: string, query: string) => Promise<HealthAnswer> | undefined;
+  /** The root of the v3 API, for routes outside of it. */
+  readonly root: RootGate;
+  /** Active ones; ids are hex. */
+  readonly alarms: () => readonly { readonly memberId: string; readonly alarm: string }[];
   /** Lines of /metrics. */
   readonly metrics: () => readonly string[];
 };

@@ -2,7 +2,7 @@
 // etcdhttp/health.go)
 import { Counter, errorMessage, renderFamily } from '@corral/kit';
 import type { HealthAnswer } from '../v2/v3-service.js';
-import { alarmKind } from './machine/alarms.js';
+import { alarmKind, alarmName } from './machine/alarms.js';
 import type { V3Member } from './calls/v3-member.js';
 
 type Check = () => Promise<void> | void;
@@ -70,7 +70,7 @@ export class Health {
   async #problem(excluded: readonly string[], isLocal: boolean): Promise<string> {
     const { machine, backend } = this.#member;
     for (const { alarm } of machine.alarms.all) {
-      const name = alarm === alarmKind.noSpace ? 'NOSPACE' : 'CORRUPT';
+      const name = alarmName(alarm);
       if (!excluded.includes(name)) return `ALARM ${name}`;
     }
     if (isLocal) return '';

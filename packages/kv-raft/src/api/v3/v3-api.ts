@@ -32,6 +32,8 @@ import { Health } from './health.js';
 import { LeaseKeeper } from './calls/lease-keeper.js';
 import { logOfSlow } from './calls/store-times.js';
 import { renderFeatures, renderStoreMetrics } from './store-metrics.js';
+import { alarmName } from './machine/alarms.js';
+import { V3RootGate } from './root-gate.js';
 import { V3Machine } from './machine/v3-machine.js';
 import type { V3MachineOptions } from './machine/v3-machine.js';
 import { V3Member } from './calls/v3-member.js';
@@ -129,6 +131,12 @@ export class V3Api implements V3Service {
         : undefined,
       turnAway: (response, path) => settings.gateway && turnAway(response, path),
       health: (path, query) => checks.answer(path, query),
+      root: new V3RootGate(machine.auth, passwords),
+      alarms: () =>
+        machine.alarms.all.map(({ memberId, alarm }) => ({
+          memberId: memberId.toString(16),
+          alarm: alarmName(alarm),
+        })),
       metrics: () => [
         ...renderStoreMetrics(member, this.#watches.figures),
         ...renderFeatures(settings.features),

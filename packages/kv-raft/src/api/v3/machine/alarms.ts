@@ -8,6 +8,11 @@ export const alarmAction = { get: 0, activate: 1, deactivate: 2 } as const;
 /** `none` stands for all kinds where alarms are asked for. */
 export const alarmKind = { none: 0, noSpace: 1, corrupt: 2 } as const;
 
+/** As etcdctl prints it. */
+export function alarmName(kind: number): string {
+  return kind === alarmKind.noSpace ? 'NOSPACE' : 'CORRUPT';
+}
+
 export class Alarms {
   #all: readonly AlarmMember[] = [];
 

@@ -1,0 +1,213 @@
+// The cluster of a bare `corral up` reports etcd 3.6, so it has to be as safe. It is tested as users reach it: through
+// its printed addresses, and through `corral etcdctl`. The tests share one cluster, and each leaves it healthy.
+import type { ClusterStatus } from '@corral/cluster';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { inProcess, newHome } from './run.js';
+import type { Ran } from './run.js';
+
+const home = newHome(afterAll);
+const name = `safe-${process.pid}`;
+const nobody = 'http://127.0.0.1:9';
+/** The addresses that `corral env` prints, and that of a worker. */
+let urls: readonly string[] = [];
+let worker = '';
+
+function corral(line: string, environment: Record<string, string> = {}): Promise<Ran> {
+  return inProcess(line.split(' '), { home, environment: { CORRAL_NAME: name, ...environment } });
+}
+
+async function succeed(line: string, environment?: Record<string, string>): Promise<string> {
+  const { code, stdout, stderr } = await corral(line, environment);
+  expect(code, `corral ${line}: ${stderr}`).toBe(0);
+  return stdout;
+}
+
+const v2 = { ETCDCTL_API: '2' };
+const v3 = { ETCDCTL_API: '3' };
+
+async function status(): Promise<ClusterStatus> {
+  return JSON.parse(await succeed('status -o json')) as ClusterStatus;
+}
+
+async function followers() {
+  const { nodes } = await status();
+  const [first, second] = nodes.filter(({ raft }) => raft?.role === 'follower');
+  const leader = nodes.find(({ raft }) => raft?.role === 'leader');
+  return { first: first!, second: second!, url: leader!.doorUrls![0]! };
+}
+
+/** The status code and the body, in one line. */
+async function send(url: string, method: string, body?: object, user?: string): Promise<string> {
+  const response = await fetch(url, {
+    method,
+    headers: {
+      'Content-Type': 'application/json',
+      ...(user === undefined ? {} : { Authorization: `Basic ${btoa(user)}` }),
+    },
+    ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+  });
+  return `${response.status} ${await response.text()}`;
+}
+
+beforeAll(async () => {
+  await succeed(`up ${name}`);
+  urls = /ETCD_ENDPOINTS=(\S+)/.exec(await succeed('env'))![1]!.split(',');
+  worker = (await status()).nodes.at(-1)!.doorUrls![0]!;
+});
+
+afterAll(() => corral(`down ${name}`));
+
+describe('the default cluster', () => {
+  it('adds and removes a central node right after its boot', async () => {
+    await succeed('node add --role central');
+    await succeed('node rm n4');
+
+    expect(await status()).toMatchObject({ state: 'healthy', tolerates: 1 });
+    expect(await succeed(`up ${name}`)).toContain('Healthy');
+  });
+
+  it('reports 3.6, serves v2, and sends no CORS headers', async () => {
+    for (const url of [...urls, worker]) {
+      const headers = { Origin: 'http://page.example' };
+      const version = await fetch(`${url}/version`, { headers });
+      const responses = [
+        version,
+        await fetch(`${url}/v2/keys/`, { headers }),
+        await fetch(`${url}/v3/kv/range`, { method: 'POST', headers, body: '{"key":"YQ=="}' }),
+        await fetch(`${url}/v3/kv/put`, { method: 'OPTIONS', headers }),
+      ];
+
+      expect(await version.text()).toContain('"etcdserver":"3.6.');
+      expect(responses.map((one) => one.status)).toEqual([200, 200, 200, 200]);
+      const names = responses.flatMap((one) => [...one.headers.keys()]);
+      expect(names.filter((one) => one.startsWith('access-control-'))).toEqual([]);
+    }
+  });
+
+  it('lists, adds and removes members by both APIs, but adds none beside one that never started', async () => {
+    for (const api of [v2, v3]) {
+      const peer = (url: string) => (api === v2 ? url : `--peer-urls=${url}`);
+      const list = async () => (await succeed('etcdctl member list', api)).trim().split('\n');
+      // The member that is asked may have restarted within the last five seconds.
+      const add = () =>
+        corral(`etcdctl member add ghost ${peer(`${nobody}${api.ETCDCTL_API}`)}`, api);
+      await expect.poll(async () => (await add()).stderr).toBe('');
+      await expect.poll(list).toHaveLength(4);
+      const id = /^[0-9a-f]+/.exec((await list()).find((line) => line.includes('unstarted'))!)![0];
+
+      // Five members need three that have started, so etcd takes one more, and no third.
+      await succeed(`etcdctl member add second ${peer(`${nobody}4${api.ETCDCTL_API}`)}`, api);
+      const third = await corral(`etcdctl member add third ${peer(`${nobody}5`)}`, api);
+
+      expect(third.stderr).toMatch(/not enough started members|unhealthy cluster/);
+      await succeed(`etcdctl member remove ${id}`, api);
+      await expect.poll(list).toHaveLength(4);
+      const other = /^[0-9a-f]+/.exec(
+        (await list()).find((line) => line.includes('unstarted'))!,
+      )![0];
+      await succeed(`etcdctl member remove ${other}`, api);
+      await expect.poll(list).toHaveLength(3);
+    }
+  });
+
+  it('refuses a membership change that would cost its quorum', async () => {
+    const { first, second, url } = await followers();
+    const id = second.memberId!;
+    await succeed(`node kill ${first.name}`);
+
+    const refusals = [
+      await send(`${url}/v2/members/${id}`, 'DELETE'),
+      await send(`${url}/v2/members`, 'POST', { peerURLs: [nobody] }),
+      await send(`${worker}/v2/members/${id}`, 'DELETE'),
+      await send(`${url}/v3/cluster/member/remove`, 'POST', { ID: String(BigInt(`0x${id}`)) }),
+      await send(`${url}/v3/cluster/member/add`, 'POST', { peerURLs: [nobody] }),
+      (await corral(`etcdctl member remove ${id}`)).stderr,
+      (await corral(`etcdctl member remove ${id}`, v3)).stderr,
+      (await corral(`etcdctl member add more ${nobody}`, v2)).stderr,
+      (await corral(`etcdctl member add more --peer-urls=${nobody}`, v3)).stderr,
+    ];
+    const removal = await corral(`node rm ${second.name}`);
+    const addition = await corral('node add --role central');
+
+    for (const refusal of refusals) expect(refusal).toContain('unhealthy cluster');
+    expect(removal.stderr).toContain(`refused to remove ${second.name}: unhealthy cluster`);
+    expect(addition.stderr).toContain('refused a new member: unhealthy cluster');
+    for (const { stderr } of [removal, addition]) expect(stderr).toContain('corral fault heal');
+    await succeed('etcdctl put still writable');
+    await succeed('fault heal --all');
+    await succeed('wait ready');
+  });
+
+  it('serves no client after a restart until it has had a quorum, and status says so', async () => {
+    await succeed('etcdctl put kept yes');
+    const [url = ''] = (await status()).nodes[0]!.doorUrls!;
+    for (const node of ['n1', 'n2', 'n3']) await succeed(`node kill ${node}`);
+    await succeed('node start n1');
+    let responses = 0;
+    const read = { key: btoa('kept'), serializable: true };
+    const held = [
+      send(`${url}/version`, 'GET'),
+      send(`${url}/livez`, 'GET'),
+      send(`${url}/v2/keys/`, 'GET'),
+      send(`${url}/v3/kv/range`, 'POST', read),
+    ].map((response) => response.finally(() => (responses += 1)));
+
+    const alone = await status();
+    const text = await succeed('status');
+    const waited = await corral('wait ready --timeout 1s');
+
+    expect(responses).toBe(0);
+    expect(alone.state).toBe('no-quorum');
+    expect(alone.nodes[0]).toMatchObject({ state: 'running', waitsForQuorum: true });
+    expect(alone.nodes[0]).not.toHaveProperty('slowToAnswer');
+    expect(text).toMatch(/^NO QUORUM {2}1 of 3 central nodes reachable \(n1\) · writes are imposs/);
+    expect(text).toMatch(/^n1 +candidate +waiting /m);
+    expect(waited.stderr).toContain('no-quorum');
+    await succeed('fault heal --all');
+    for (const response of await Promise.all(held)) expect(response).toMatch(/^200 /);
+    expect(await held[3]).toContain(btoa('yes'));
+    await succeed('wait ready');
+  });
+
+  it('wants root for membership changes by the v2 API, too, while v3 authentication is on', async () => {
+    const { first, url } = await followers();
+    for (const line of [
+      'user add root:pw',
+      'user add ann:pw',
+      'user grant-role root root',
+      'auth enable',
+    ]) {
+      await succeed(`etcdctl ${line}`, v3);
+    }
+    const member = `/v2/members/${first.memberId!}`;
+
+    for (const user of [undefined, 'root:wrong', 'ann:pw']) {
+      const refusals = [
+        await send(`${url}/v2/members`, 'POST', { peerURLs: [nobody] }, user),
+        await send(`${first.doorUrls![0]!}${member}`, 'PUT', { peerURLs: [nobody] }, user),
+        await send(`${worker}${member}`, 'DELETE', undefined, user),
+        await send(`${url}/config/local/log`, 'PUT', { Level: 'DEBUG' }, user),
+      ];
+      for (const refusal of refusals) expect(refusal).toMatch(/^401 .*Insufficient credentials/);
+    }
+    const byEtcdctl = await corral(`etcdctl member remove ${first.memberId!}`, v2);
+    const byNode = await corral('node add --role central');
+
+    expect(byEtcdctl.stderr).toContain('Insufficient credentials');
+    expect(byNode.stderr).toMatch(/Insufficient credentials[^]*--user root:PASSWORD/);
+    await succeed('node add --role central --user root:pw');
+    await succeed('node rm n4', { ETCDCTL_USER: 'root:pw' });
+    const added = await succeed(`etcdctl -u root:pw member add ghost ${nobody}6`, v2);
+    await succeed(`etcdctl -u root:pw member remove ${/ID ([0-9a-f]+)/.exec(added)![1]!}`, v2);
+
+    // A learner has no vote, and status has to know that without a password.
+    const learner = `member add pupil --learner --peer-urls=${nobody}7`;
+    await succeed(`etcdctl --user root:pw ${learner}`, v3);
+    await expect
+      .poll(status)
+      .toMatchObject({ state: 'healthy', otherMembers: [{ learner: true }] });
+    const [pupil] = (await status()).otherMembers!;
+    await succeed(`etcdctl --user root:pw member remove ${pupil!.id}`, v3);
+    await succeed('etcdctl --user root:pw auth disable', v3);
+  });
+});

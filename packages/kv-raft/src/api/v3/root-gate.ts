@@ -1,0 +1,40 @@
+// Checks a request outside of the v3 API against that API's users: by HTTP Basic, or by the client certificate.
+import type { AuthStore } from '@corral/mvcc';
+import { parseBasic } from '../../auth/basic.js';
+import type { Decision, RootGate, Sender } from '../../auth/gate.js';
+import type { Passwords } from '../../auth/passwords.js';
+
+export class V3RootGate implements RootGate {
+  readonly #auth: AuthStore;
+  readonly #passwords: Passwords;
+
+  constructor(auth: AuthStore, passwords: Passwords) {
+    this.#auth = auth;
+    this.#passwords = passwords;
+  }
+
+  get enabled(): boolean {
+    return this.#auth.enabled;
+  }
+
+  async isRoot(authorization: string | undefined, sender: Sender = {}): Promise<Decision> {
+    if (!this.enabled) return 'allowed';
+    if (authorization === undefined || authorization === '') return this.#decide(sender.commonName);
+    const credentials = parseBasic(authorization);
+    if (credentials === undefined) return 'refused';
+    const hashNow = (): string | undefined => {
+      const user = this.#auth.user(credentials.name);
+      return user?.noPassword === true ? undefined : user?.password;
+    };
+    const hash = hashNow();
+    const verdict = await this.#passwords.verify(credentials, hash, sender.address);
+    if (verdict === 'busy') return 'busy';
+    // The password may have changed while it was compared.
+    return verdict === 'right' && hashNow() === hash ? this.#decide(credentials.name) : 'refused';
+  }
+
+  #decide(name = ''): Decision {
+    const refusal = this.#auth.refusalOfRoot({ name, revision: this.#auth.revision });
+    return refusal === undefined ? 'allowed' : 'refused';
+  }
+}
