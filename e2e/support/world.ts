@@ -245,7 +245,7 @@ export async function endShared(): Promise<void> {
 
 type Wanted = Partial<Omit<ClusterSpec, 'name'>>;
 
-/** Most scenarios need this. A store that died is started again after 5 seconds, not after CoreOS's 10. */
+/** Most scenarios need this: the settings of a default cluster, but a store that died is started again after 5 seconds, not after CoreOS's 10. */
 export function usual(runtime: RuntimeKind): Wanted {
   const central = {
     file: 'usual.yaml',
@@ -265,7 +265,7 @@ coreos:
             RestartSec=5s
 `,
   };
-  return { runtime, central: 3, workers: 1, cloudConfigs: { central } };
+  return { runtime, central: 3, workers: 1, cloudConfigs: { central }, set: { defaults: '3.6' } };
 }
 
 /** Scenarios that are not about what clients see of a lost leader need not wait for elections. */

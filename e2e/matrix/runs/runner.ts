@@ -61,7 +61,7 @@ export async function runRow(row: Row, options: RunOptions): Promise<RunResult> 
   const reasons: string[] = [];
   let stage: Stage | undefined;
   try {
-    const means = store === 'etcd' ? { store } : { enableV3: api === 'v3' };
+    const means = store === 'etcd' ? { store } : {};
     const booting = World.boot({ workers: 0, ...row.cluster, ...means, runtime }, signal);
     await using world = await booting.catch((error: unknown) => {
       throw new Error(`not tried, there was no cluster: ${errorMessage(error)}`, { cause: error });

@@ -84,31 +84,31 @@ describe('the default cluster', () => {
     }
   });
 
-  it('lists, adds and removes members by both APIs, but adds none beside one that never started', async () => {
-    for (const api of [v2, v3]) {
-      const peer = (url: string) => (api === v2 ? url : `--peer-urls=${url}`);
-      const list = async () => (await succeed('etcdctl member list', api)).trim().split('\n');
-      // The member that is asked may have restarted within the last five seconds.
-      const add = () =>
-        corral(`etcdctl member add ghost ${peer(`${nobody}${api.ETCDCTL_API}`)}`, api);
-      await expect.poll(async () => (await add()).stderr).toBe('');
-      await expect.poll(list).toHaveLength(4);
-      const id = /^[0-9a-f]+/.exec((await list()).find((line) => line.includes('unstarted'))!)![0];
+  it.each([v2, v3])(
+    'lists, adds and removes members with ETCDCTL_API=$ETCDCTL_API, but adds no third that has not started',
+    async (api) => {
+      const add = (n: number) =>
+        corral(
+          `etcdctl member add m${n} ${api === v2 ? '' : '--peer-urls='}${nobody}${api.ETCDCTL_API}${n}`,
+          api,
+        );
+      // Members may have connected within the last five seconds.
+      await expect.poll(async () => (await add(1)).stderr).toBe('');
 
-      // Five members need three that have started, so etcd takes one more, and no third.
-      await succeed(`etcdctl member add second ${peer(`${nobody}4${api.ETCDCTL_API}`)}`, api);
-      const third = await corral(`etcdctl member add third ${peer(`${nobody}5`)}`, api);
+      // Five members need three that have started, and six need four.
+      const [second, third] = [await add(2), await add(3)];
+      const lines = (await succeed('etcdctl member list', api)).trim().split('\n');
 
+      expect(second.stderr).toBe('');
       expect(third.stderr).toMatch(/not enough started members|unhealthy cluster/);
-      await succeed(`etcdctl member remove ${id}`, api);
-      await expect.poll(list).toHaveLength(4);
-      const other = /^[0-9a-f]+/.exec(
-        (await list()).find((line) => line.includes('unstarted'))!,
-      )![0];
-      await succeed(`etcdctl member remove ${other}`, api);
-      await expect.poll(list).toHaveLength(3);
-    }
-  });
+      const unstarted = lines.filter((line) => line.includes('unstarted'));
+      expect([lines.length, unstarted.length]).toEqual([5, 2]);
+      for (const line of unstarted) {
+        await succeed(`etcdctl member remove ${/^[0-9a-f]+/.exec(line)![0]}`, api);
+      }
+      await expect.poll(status).not.toHaveProperty('otherMembers');
+    },
+  );
 
   it('refuses a membership change that would cost its quorum', async () => {
     const { first, second, url } = await followers();

@@ -16,6 +16,8 @@ import type { ClusterSpec } from './model/plan/cluster-plan.js';
 export type TestSpec = Partial<Omit<ClusterSpec, 'name'>>;
 
 const usual: TestSpec = {};
+/** Each test boots a cluster, and a warning about its settings is printed once. */
+const warned = new Set<string>();
 /** Where clusters of tests live, of all test runs of this user. */
 export const testHome = join(tmpdir(), `corral-tests-${ownUserId()}`);
 
@@ -49,6 +51,11 @@ async function boot(
   const cluster = await Cluster.up({
     home: testHome,
     environment: process.env,
+    onProgress(progress) {
+      if (progress.kind !== 'warning' || warned.has(progress.text)) return;
+      warned.add(progress.text);
+      process.stderr.write(`corral: warning: ${progress.text}\n`);
+    },
     spec: {
       runtime: runtime ?? usualRuntime,
       central,

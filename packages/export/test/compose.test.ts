@@ -144,7 +144,7 @@ it('Swarm keeps each member on the machine with its label, and asks none for a q
       placement: { constraints: ['node.labels.etcd-try-1 == n2'] },
     },
   });
-  expect(JSON.stringify(services['n2']?.healthcheck)).toContain('/version');
+  expect(JSON.stringify(services['n2']?.healthcheck)).toContain('/debug/member');
   expect(volumes['n2']).toEqual({ name: 'try-1-n2' });
   // Members of another stack have the same names: each stack has a network of its own.
   expect(networks?.['store']).not.toHaveProperty('name');

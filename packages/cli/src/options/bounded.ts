@@ -88,6 +88,7 @@ async function findSlow(
 
 function whyLate(node: NodeStatus, leader: string | null): string {
   if (node.slowToAnswer === true) return `${node.name} runs, but is slow to answer`;
+  if (node.waitsForQuorum === true) return `${node.name} waits for a quorum`;
   if (!serves(node)) return notReady(node);
   return leader === null ? 'nobody leads yet' : `${node.name} serves, but the proof is missing`;
 }
@@ -103,8 +104,8 @@ export function notReady({
   return `the store of ${name} is not ready (${why ?? `the node is ${state}`})`;
 }
 
-function serves({ role, state, raft, slowToAnswer, units }: NodeStatus): boolean {
-  if (state !== 'running' || slowToAnswer === true) return false;
+function serves({ role, state, raft, slowToAnswer, waitsForQuorum, units }: NodeStatus): boolean {
+  if (state !== 'running' || slowToAnswer === true || waitsForQuorum === true) return false;
   const store = units.find((unit) => unit.name === storeUnit);
   return store?.state === 'active' && (role === 'worker' || raft !== null);
 }

@@ -139,6 +139,17 @@ describe('the headline', () => {
     expect(headline(degraded, [kill(1, 'n2')])).toBe('Degraded: n2 killed');
   });
 
+  it('names an alarm, and a member that waits for a quorum', () => {
+    const alarms = ['a1', 'b2'].map((memberId) => ({ alarm: 'NOSPACE', memberId, node: null }));
+    expect(headline({ ...whole, state: 'degraded', alarms })).toBe('Degraded: alarm NOSPACE');
+    const nodes = without('n2', 'n3').map((node) =>
+      node.name === 'n1' ? { ...node, waitsForQuorum: true as const } : node,
+    );
+    expect(headline({ ...whole, state: 'no-quorum', leader: null, nodes })).toBe(
+      'No quorum: n1 waiting, n2 killed, n3 killed',
+    );
+  });
+
   it('names who is cut off, and the links that are slow', () => {
     const cut: FaultRecord = {
       id: 2,

@@ -233,7 +233,9 @@ export class Observer {
     const [at, wallTime] = [this.#clock.now(), this.#clock.wallTime()];
     const last = this.#counted;
     if (last !== undefined && at - last.at < ratesMs) return;
-    const members = nodes.filter(({ raft, state }) => raft !== null && state === 'running');
+    const members = nodes.filter(
+      ({ raft, state, waitsForQuorum }) => raft !== null && state === 'running' && !waitsForQuorum,
+    );
     const told = await Promise.all(
       members.map(async ({ name, clientUrls: [url = ''] }) => {
         const text = await this.#sights.metrics(url);

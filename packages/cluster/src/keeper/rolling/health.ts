@@ -36,6 +36,7 @@ export function lagOf(status: ClusterStatus, name: string, mark: number): string
   if (raft.role === 'candidate' || raft.term !== leader.raft?.term) {
     return `does not follow ${leader.name}`;
   }
+  if (node.waitsForQuorum === true) return 'serves no clients yet';
   return raft.applied >= mark ? undefined : `has applied ${raft.applied} of ${mark}`;
 }
 

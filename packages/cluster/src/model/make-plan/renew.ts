@@ -127,6 +127,7 @@ export function withCloudConfigs(
     for (const one of renewed.warnings) warnings.add(one);
     return renewed.node;
   });
-  for (const { text } of inspectSettings(nodes, spec)) warnings.add(text);
+  for (const { text } of inspectSettings(nodes, { ...spec, from: plan.data?.path }))
+    warnings.add(text);
   return { plan: { ...plan, nodes }, warnings: [...warnings] };
 }

@@ -19,6 +19,7 @@ import type {
 } from '../plan/cluster-plan.js';
 import { defaultsVariable, usualDefaults } from './defaults-setting.js';
 import { storeFileVariables, storeSettings, storeVariables } from './store-settings.js';
+import { nodeUrls } from './store-urls.js';
 import { servesV3 } from './v3-setting.js';
 
 type Settings = NonNullable<ClusterSpec['set']>;
@@ -140,28 +141,37 @@ function refusal([name, value]: Setting, why: string, remedies: readonly Remedy[
 /** Settings that do not count, each with the reason. Throws ClusterError E_CONFIG for what no store starts with. */
 export function inspectSettings(
   nodes: readonly NodePlan[],
-  spec: Pick<ClusterSpec, 'set' | 'store'>,
+  spec: Pick<ClusterSpec, 'set' | 'store' | 'from'>,
 ): readonly PlanWarning[] {
   const { set = {}, store = 'corral' } = spec;
-  const hasV3 = store === 'etcd' || servesV3({ nodes });
+  const members = nodes.filter(({ role }) => role === 'central');
   const warnings = entriesOf(set).flatMap(([name, value]) => {
-    const why = whyIdle([name, value], store, hasV3);
+    const why = whyIdle([name, value], members, spec);
     return why === undefined ? [] : [{ text: `--set ${name}=${value} changes nothing: ${why}` }];
   });
-  const members = nodes.filter(({ role }) => role === 'central');
   return [...warnings, ...members.flatMap((node) => inspectMember(node, set, store))];
 }
 
 /** Why a setting of `--set` has no effect on the members; undefined where it has one. */
-function whyIdle([name, value]: Setting, store: StoreKind, hasV3: boolean): string | undefined {
+function whyIdle(
+  [name, value]: Setting,
+  nodes: readonly NodePlan[],
+  { store = 'corral', from }: Pick<ClusterSpec, 'store' | 'from'>,
+): string | undefined {
   const judged = judgeSetting(name, value, store);
   if (judged.kind === 'idle') return judged.why;
   if (name.startsWith('proxy-')) {
     return "--set is for members, and only proxies read this. Set it in the workers' cloud-config";
   }
-  return !hasV3 && needsV3(name) ? withoutV3 : undefined;
+  if (name === 'bump-revision' && from === undefined) return 'it applies to the data of --from';
+  const urls = nodes.map(nodeUrls).flatMap(({ client, peer }) => [...client, ...peer]);
+  if (ofTls.test(name) && !urls.some((url) => url.startsWith('https:'))) {
+    return 'no member listens on an https URL. A cloud-config sets these';
+  }
+  return store === 'corral' && needsV3(name) && !servesV3({ nodes }) ? withoutV3 : undefined;
 }
 
+const ofTls = /^((peer-)?(auto-tls|client-cert-auth)|tls-.*|cipher-suites|self-signed-.*)$/;
 const withoutV3 = 'the members read it only when they serve the v3 API';
 
 function inspectMember(node: NodePlan, set: Settings, store: StoreKind): readonly PlanWarning[] {

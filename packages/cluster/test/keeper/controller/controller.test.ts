@@ -117,7 +117,7 @@ describe('a controller', () => {
     const asked = new Set<string>();
     const { url } = await serve(({ url = '' }) => {
       asked.add(url);
-      if (asked.size < 4) return;
+      if (asked.size < 2) return;
       void runtime.nodes.get('n2')!.pause();
       void clock.advance(1_000);
     });

@@ -14,9 +14,9 @@ const plan = planOf({ name: 'm', central: 3 });
 const coming = planAddedNode(plan, 'central');
 
 /** The status of a cluster whose stores all answer at `url`. */
-function healthy(url: string): ClusterStatus {
+function healthy(url: string, of = plan): ClusterStatus {
   const raft = { role: 'leader', term: 2, commit: 1, applied: 1 } as const;
-  const stopped = stoppedStatus(plan);
+  const stopped = stoppedStatus(of);
   const nodes = stopped.nodes.map((node) => ({
     ...node,
     state: 'running' as const,
@@ -152,6 +152,33 @@ describe('a member that is to come', () => {
 });
 
 describe('a member that is to leave', () => {
+  /** Removes n3 of `central` nodes while n2 is down; the store refuses twice, as right after a boot. */
+  async function dismissBeside(central: number): Promise<string> {
+    const { nodes: plans, ...more } = planOf({ name: 'm', central });
+    const leaving = plans[2]!;
+    const members = [{ id: 'c', name: 'n3', peerURLs: [v2Adapter.peerUrlOf(leaving)] }];
+    let refusals = 2 * (central - 2);
+    const { url } = await serve((request, response) => {
+      if (request.method === 'GET') response.end(JSON.stringify({ members }));
+      else if (refusals-- > 0) response.writeHead(500).end('{"message":"unhealthy cluster"}');
+      else response.writeHead(204).end();
+    });
+    const status = healthy(url, { ...more, nodes: plans });
+    const nodes = status.nodes.map((node) =>
+      node.name === 'n2' ? { ...node, state: 'stopped' as const, raft: null } : node,
+    );
+    const view = { status: { ...status, nodes }, faults: [], wallTime: 0 };
+    return dismissMember(leaving, view, v2Adapter).then(
+      () => 'removed',
+      (error: unknown) => (error as Error).message,
+    );
+  }
+
+  it('is waited for while another member is down only if a majority would be left', async () => {
+    expect(await dismissBeside(5)).toBe('removed');
+    expect(await dismissBeside(3)).toBe('the cluster refused to remove n3: unhealthy cluster');
+  });
+
   it('stays a node when the members cannot be listed: nobody knows that it is none', async () => {
     const { url } = await serve((_request, response) => response.writeHead(503).end('busy'));
 

@@ -14,14 +14,17 @@ type Raft = {
   readonly id: string;
   readonly term: number;
   readonly commit: number;
-  readonly lead: string;
-  readonly raftState: string;
-  readonly learner?: boolean;
+  readonly leader: string | null;
+  readonly role: string;
+  readonly serves?: boolean;
+  readonly learners?: readonly string[];
+  readonly alarms?: readonly object[];
 };
 
-const deposed = { id: 'a1', term: 4, commit: 12, lead: 'b2', raftState: 'StateFollower' };
+const deposed = { id: 'a1', term: 4, commit: 12, leader: 'b2', role: 'follower' };
+const usual = { applied: 11, serves: true, learners: [], alarms: [] };
 
-/** A member whose answers can be held back; `asked` resolves when it was asked all there is to ask. */
+/** A member whose answers can be held back; `asked` resolves when it was asked. */
 async function startMember(raft: Raft): Promise<{
   readonly url: string;
   raft: Raft;
@@ -29,17 +32,12 @@ async function startMember(raft: Raft): Promise<{
   readonly asked: () => Promise<void>;
   readonly close: () => void;
 }> {
-  let questions = 0;
-  let onBoth: (() => void) | undefined;
-  const server = await serve((question, answer) => {
-    questions += 1;
-    if (questions % 2 === 0) onBoth?.();
-    if (member.isHeld) return;
-    answer.setHeader('X-Raft-Index', '11');
-    const body = question.url === '/debug/vars' ? { 'raft.status': member.raft } : {};
-    answer.end(JSON.stringify(body));
+  let onAsked: (() => void) | undefined;
+  const server = await serve((_question, answer) => {
+    onAsked?.();
+    if (!member.isHeld) answer.end(JSON.stringify({ ...usual, ...member.raft }));
   });
-  const asked = (): Promise<void> => new Promise((resolve) => (onBoth = resolve));
+  const asked = (): Promise<void> => new Promise((resolve) => (onAsked = resolve));
   const member = { ...server, raft, isHeld: false, asked };
   return member;
 }
@@ -59,9 +57,45 @@ describe('a look at a store', () => {
   });
 
   it('tells a learner', async () => {
-    const { url } = await startMember({ ...deposed, learner: true });
+    const { url } = await startMember({ ...deposed, learners: ['a1'] });
 
     expect(await v2Adapter.raft(url)).toMatchObject({ role: 'follower', learner: true });
+  });
+
+  it('tells a member that waits for a quorum, and alarms', async () => {
+    const alarms = [{ alarm: 'NOSPACE', memberId: 'b2' }];
+    const { url } = await startMember({ ...deposed, leader: null, serves: false, alarms });
+
+    expect(await v2Adapter.raft(url)).toMatchObject({
+      role: 'candidate',
+      waitsForQuorum: true,
+      alarms,
+    });
+  });
+
+  it('reads the state of a store from an earlier release, which has no probe', async () => {
+    const status = {
+      id: 'a1',
+      term: 4,
+      commit: 12,
+      lead: 'b2',
+      raftState: 'StateFollower',
+      learner: true,
+    };
+    const { url } = await serve((request, response) => {
+      if (request.url === '/debug/member') response.writeHead(404).end('404 page not found\n');
+      else response.setHeader('X-Raft-Index', '11').end(JSON.stringify({ 'raft.status': status }));
+    });
+
+    expect(await v2Adapter.raft(url)).toEqual({
+      role: 'follower',
+      term: 4,
+      commit: 12,
+      applied: 11,
+      memberId: 'a1',
+      leaderId: 'b2',
+      learner: true,
+    });
   });
 
   it('tells one that is late from one that is not there', async () => {
@@ -111,24 +145,16 @@ describe('a look at a store', () => {
   });
 });
 
-/** Says its port, then that both questions are there; answers when told, and says so in shared memory. */
+/** Says its port, then that the question is there; answers when told, and says so in shared memory. */
 const answeringThread = `
   const { parentPort, workerData: shared } = require('node:worker_threads');
-  const held = [];
   const server = require('node:http').createServer((question, answer) => {
-    held.push(answer);
-    if (held.length < 2) return;
     parentPort.postMessage('asked');
     Atomics.wait(shared, 0, 0);
-    let left = held.length;
-    for (const one of held) {
-      one.end('{"raft.status":{"id":"c3"}}', () => {
-        left -= 1;
-        if (left > 0) return;
-        Atomics.store(shared, 1, 1);
-        Atomics.notify(shared, 1);
-      });
-    }
+    answer.end('{"id":"c3","serves":true,"learners":[],"alarms":[]}', () => {
+      Atomics.store(shared, 1, 1);
+      Atomics.notify(shared, 1);
+    });
   });
   server.listen(0, '127.0.0.1', () => parentPort.postMessage(server.address().port));
 `;
@@ -136,8 +162,8 @@ const answeringThread = `
 describe('members that are asked together', () => {
   it('a leader that is late leads as long as its followers say so; a follower is only slow', async () => {
     const clock = new ManualClock();
-    const leads = { id: 'a1', term: 4, commit: 12, lead: 'a1', raftState: 'StateLeader' };
-    const follows = { ...leads, raftState: 'StateFollower' };
+    const leads = { id: 'a1', term: 4, commit: 12, leader: 'a1', role: 'leader' };
+    const follows = { ...leads, role: 'follower' };
     const n1 = await startMember(leads);
     const n2 = await startMember({ ...follows, id: 'b2' });
     const n3 = await startMember({ ...follows, id: 'c3' });
@@ -156,7 +182,7 @@ describe('members that are asked together', () => {
     n3.isHeld = true;
     n2.raft = { ...n2.raft, commit: 15 };
     const led = await lookWithoutAnswer();
-    n2.raft = { ...n2.raft, term: 5, lead: '0', raftState: 'StateCandidate' };
+    n2.raft = { ...n2.raft, term: 5, leader: null, role: 'candidate' };
     const [leaderless] = await lookWithoutAnswer();
 
     const slow = { raft: null, slowToAnswer: true };

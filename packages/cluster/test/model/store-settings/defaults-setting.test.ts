@@ -1,0 +1,140 @@
+// Which clusters get the defaults of etcd 3.6, and which keep those of 2.3.
+import { describe, expect, it } from 'vitest';
+import { describeForExport } from '../../../src/client/export/describe.js';
+import { checkSpec } from '../../../src/model/make-plan/check-spec.js';
+import { differences } from '../../../src/model/make-plan/differences.js';
+import { makePlan, planAddedNode } from '../../../src/model/make-plan/plan.js';
+import { withCloudConfigs } from '../../../src/model/make-plan/renew.js';
+import { specOf, upCommand } from '../../../src/model/make-plan/up-command.js';
+import type { ClusterPlan, ClusterSpec, NodePlan } from '../../../src/model/plan/cluster-plan.js';
+import { architectures, presets } from '../../../src/model/plan/presets.js';
+import { storeVariables } from '../../../src/model/store-settings/store-settings.js';
+import { planOf } from '../../support/plan.js';
+
+const own = {
+  file: 'own.yaml',
+  text: '#cloud-config\ncoreos:\n  etcd2:\n    snapshot-count: 99\n',
+};
+const unitAlone = {
+  file: 'unit.yaml',
+  text: '#cloud-config\ncoreos:\n  units:\n    - name: etcd2.service\n      command: start\n',
+};
+
+const defaultsOf = (node: NodePlan): string => storeVariables(node)?.get('ETCD_DEFAULTS') ?? '2.3';
+
+/** Those of all members, with one that is added later. */
+function membersOf(plan: ClusterPlan): readonly string[] {
+  const members = plan.nodes.filter(({ role }) => role === 'central');
+  return [...new Set([...members, planAddedNode(plan, 'central')].map(defaultsOf))];
+}
+
+/** As an earlier release stored it, with `more` in the environment of its members. */
+function storedEarlier(more: Record<string, string> = {}): ClusterPlan {
+  const plan = planOf({ central: 3, workers: 0 });
+  const nodes = plan.nodes.map((node) => {
+    return { ...node, environment: { ETCD_NAME: node.name, ETCD_ENABLE_V3: 'true', ...more } };
+  });
+  return { ...plan, nodes };
+}
+
+describe('the members of a new cluster', () => {
+  it.each(presets)('have the defaults of 3.6 with the preset %s', (preset) => {
+    const { central, workers } = architectures[preset];
+    const { nodes } = planOf({ preset, central, workers, runtime: 'docker' });
+
+    expect(nodes.slice(0, central).map(defaultsOf)).toEqual(Array(central).fill('3.6'));
+  });
+
+  it.each<readonly [string, Partial<ClusterSpec>, string]>([
+    ['no option', {}, '3.6'],
+    ['a file for the workers alone', { workers: 1, cloudConfigs: { worker: own } }, '3.6'],
+    ['a file without coreos.etcd2', { cloudConfigs: { central: unitAlone } }, '3.6'],
+    ['a file with coreos.etcd2', { cloudConfigs: { central: own } }, '2.3'],
+    ['that file and --set', { cloudConfigs: { central: own }, set: { defaults: '3.6' } }, '3.6'],
+    ['--set alone', { set: { defaults: '2.3' } }, '2.3'],
+    ['no v3 API', { enableV3: false }, '2.3'],
+  ])('with %s', (_what, spec, defaults) => {
+    const plan = planOf({ central: 3, ...spec });
+    const again = { ...specOf(plan), enableV3: spec.enableV3 };
+
+    expect(membersOf(plan)).toEqual([defaults]);
+    expect(differences(again, plan)).toEqual([]);
+    expect(membersOf(planOf(again))).toEqual([defaults]);
+    expect(upCommand(again).includes('--set')).toBe(spec.set !== undefined);
+  });
+
+  it('keep their defaults when they are exported, which a real etcd has anyway', () => {
+    const plan = planOf({ central: 1, workers: 0 });
+    const real = describeForExport(plan, { store: 'etcd' });
+
+    expect(describeForExport(plan).nodes).toMatchObject([
+      { settings: { ETCD_DEFAULTS: '3.6' }, asked: { ETCD_DEFAULTS: '3.6' } },
+    ]);
+    expect(JSON.stringify(real)).not.toContain('DEFAULTS');
+  });
+});
+
+describe('a cluster of an earlier release', () => {
+  it('keeps the defaults of 2.3 at its next start, also for added nodes, until --set changes them', () => {
+    const plan = storedEarlier();
+    const spec = specOf(plan);
+
+    expect(differences(spec, plan)).toEqual([]);
+    expect(membersOf(withCloudConfigs(plan, spec).plan)).toEqual(['2.3']);
+    const changed = withCloudConfigs(plan, { ...spec, set: { defaults: '3.6' } }).plan;
+    expect(membersOf(changed)).toEqual(['3.6']);
+  });
+
+  it('starts although it has stored enable-v2=false', () => {
+    expect(() => checkSpec(specOf(storedEarlier({ ETCD_ENABLE_V2: 'false' })))).not.toThrow();
+  });
+});
+
+describe('a setting without effect', () => {
+  const given = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '2026-01-01' };
+  const plain = { name: 'x', central: 1, workers: 1, cloudConfigs: {}, ignoreUnknown: false };
+  const warningsOf = (more: Partial<ClusterSpec>): readonly string[] =>
+    makePlan({ ...plain, ...more }, given).warnings.map(({ text }) => text);
+
+  it.each(['enable-v2', 'ETCD_ENABLE_V2'])('%s=false is refused, but for a real etcd', (name) => {
+    const set = { [name]: false };
+
+    expect(() => warningsOf({ set })).toThrow(
+      '--set enable-v2=false: a cluster always serves the v2',
+    );
+    expect(() => checkSpec({ ...plain, set, store: 'etcd' })).not.toThrow();
+    expect(warningsOf({ set: { [name]: true } })).toEqual([]);
+  });
+
+  it('is named where only proxies read it, or only the v3 API', () => {
+    expect(warningsOf({ set: { 'proxy-dial-timeout': 5 } })).toEqual([
+      expect.stringMatching(/^--set proxy-dial-timeout=5 changes nothing: .*only proxies read/),
+    ]);
+    expect(warningsOf({ enableV3: false, set: { 'max-txn-ops': 5, 'snapshot-count': 5 } })).toEqual(
+      ['--set max-txn-ops=5 changes nothing: the members read it only when they serve the v3 API'],
+    );
+  });
+
+  it.each([
+    ['client-cert-auth', true, 'no member listens on an https URL'],
+    ['peer-auto-tls', true, 'no member listens on an https URL'],
+    ['bump-revision', 1000, 'it applies to the data of --from'],
+  ])('%s is named where the cluster lacks what it applies to', (name, value, why) => {
+    expect(warningsOf({ set: { [name]: value } })).toEqual([
+      expect.stringContaining(`--set ${name}=${value} changes nothing: ${why}`),
+    ]);
+  });
+
+  it('is named where a cloud-config has it', () => {
+    const line = 'Environment=ETCD_ENABLE_V2=false ETCD_ENABLE_V3=false ETCD_MAX_TXN_OPS=5';
+    const dropIn = `      drop-ins:\n        - name: 40.conf\n          content: "[Service]\\n${line}"\n`;
+    const central = { ...unitAlone, text: `${unitAlone.text}${dropIn}` };
+
+    expect(warningsOf({ cloudConfigs: { central } })).toEqual(
+      expect.arrayContaining([
+        expect.stringMatching(/ETCD_ENABLE_V2=false changes nothing: .* always serve the v2 API/),
+        expect.stringMatching(/ETCD_MAX_TXN_OPS=5 changes nothing: .* serve the v3 API/),
+      ]),
+    );
+  });
+});

@@ -1,0 +1,42 @@
+// `etcd2 --enable-v3 --defaults=3.6` is what a default cluster runs: it has to be configured like `etcd`.
+import { expect, it } from 'vitest';
+import { readConfig } from '../../src/config/config.js';
+import type { ServerConfig } from '../../src/config/config.js';
+import { etcd, etcd2 } from '../../src/config/flags.js';
+
+/** A cluster always names these. */
+const member = [
+  '--name=a',
+  '--listen-client-urls=http://127.0.0.1:2379',
+  '--advertise-client-urls=http://127.0.0.1:2379',
+  '--listen-peer-urls=http://127.0.0.1:2380',
+  '--initial-advertise-peer-urls=http://127.0.0.1:2380',
+  '--initial-cluster=a=http://127.0.0.1:2380',
+];
+
+function configOf(program: typeof etcd, ...words: readonly string[]): ServerConfig {
+  const result = readConfig([...member, ...words], {}, program);
+  if (result.kind !== 'config') throw new Error(result.stderr);
+  return result.config;
+}
+
+it('etcd2 with the defaults of 3.6 differs from etcd only in v2, CORS and what it tells systemd', () => {
+  expect(configOf(etcd2, '--enable-v3', '--defaults=3.6')).toEqual({
+    ...configOf(etcd),
+    enableV2: true,
+    corsOrigins: [],
+    startsAlone: true,
+  });
+});
+
+it('etcd2 keeps the defaults of 2.3 unless it is told, and a flag wins over either', () => {
+  const lenient = { strictReconfigCheck: false, servesAlone: true };
+
+  expect(configOf(etcd2)).toMatchObject(lenient);
+  expect(configOf(etcd2, '--enable-v3')).toMatchObject(lenient);
+  expect(configOf(etcd2, '--defaults=3.6', '--strict-reconfig-check=false')).toMatchObject({
+    strictReconfigCheck: false,
+    servesAlone: false,
+  });
+  expect(() => configOf(etcd2, '--defaults=3.5')).toThrow('Choose one of 2.3, 3.6');
+});
