@@ -70,6 +70,27 @@ describe.skipIf(missing !== undefined)('a cluster of real etcds', { timeout: 120
     expect(await etcd.get('/kept')).toMatchObject({ value: 'yes' });
   });
 
+  test('names an alarm, and lets a member go only for root while authentication is on', async ({
+    cluster,
+  }) => {
+    const { memberId } = await cluster.resolve('n1');
+    const alarm = { memberID: String(BigInt(`0x${memberId!}`)), alarm: 'NOSPACE' };
+    await ask(cluster, 'n1', 'maintenance/alarm', { action: 'ACTIVATE', ...alarm });
+    await expect
+      .poll(() => cluster.status({ units: false }))
+      .toMatchObject({ state: 'degraded', alarms: [{ alarm: 'NOSPACE', memberId, node: 'n1' }] });
+    await ask(cluster, 'n1', 'maintenance/alarm', { action: 'DEACTIVATE', ...alarm });
+
+    await ask(cluster, 'n1', 'auth/user/add', { name: 'root', password: 'p:w' });
+    await ask(cluster, 'n1', 'auth/role/add', { name: 'root' });
+    await ask(cluster, 'n1', 'auth/user/grant', { user: 'root', role: 'root' });
+    await ask(cluster, 'n1', 'auth/enable', {});
+
+    await expect(cluster.removeNode('n3')).rejects.toThrow('user name is empty');
+    await cluster.removeNode('n3', undefined, { user: 'root:p:w' });
+    expect(cluster.plan.nodes.map(({ name }) => name)).toEqual(['n1', 'n2', 'w1']);
+  });
+
   test('a worker that is cut off reaches no member', async ({ cluster }) => {
     await cluster.isolate('w1');
 
