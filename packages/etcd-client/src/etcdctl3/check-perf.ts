@@ -2,7 +2,7 @@
 // figures as etcdctl does.
 import { randomBytes } from 'node:crypto';
 import { endOfPrefix } from '../v3/bytes.js';
-import { bytesOf } from './bytes.js';
+import { bytesOf } from '../command-line/bytes.js';
 import { Exit } from './exit.js';
 import type { Context } from './context.js';
 

@@ -1,7 +1,7 @@
 // The command line as etcdctl's parser takes it: flags stand anywhere, with two dashes or as one letter, and "--"
 // ends them. Messages are those of the original. (Go packages spf13/pflag and strconv)
 import { parseGoBoolean, parseGoDuration } from '@corral/kit';
-import { textOf } from './bytes.js';
+import { textOf } from '../command-line/bytes.js';
 import { Exit, badArguments } from './exit.js';
 import { unquoted } from './go-text.js';
 

@@ -2,7 +2,7 @@
 import { rpcs } from '@corral/etcd3';
 import { endOfPrefix } from '../v3/bytes.js';
 import type { RequestOf, ResponseOf } from '../v3/caller.js';
-import { bytesOf } from './bytes.js';
+import { bytesOf } from '../command-line/bytes.js';
 import { Exit, badArguments } from './exit.js';
 import type { Context } from './context.js';
 import type { Answer, Display } from './display.js';

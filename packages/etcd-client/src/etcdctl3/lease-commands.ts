@@ -2,7 +2,8 @@
 import { failures, rpcs } from '@corral/etcd3';
 import type { MessageType, ResponseHeader } from '@corral/etcd3';
 import { responseHeader } from '@corral/etcd3';
-import { Exit, badArguments, errorText } from './exit.js';
+import { errorText } from '../command-line/error-text.js';
+import { Exit, badArguments } from './exit.js';
 import type { Context } from './context.js';
 import type { Answer } from './display.js';
 import { fieldLine, headerFields, messageForms } from './display.js';

@@ -4,7 +4,7 @@ import { endOfPrefix } from '../v3/bytes.js';
 import { Lease } from '../v3/lease.js';
 import { queueUp } from '../v3/lock.js';
 import { waitForChange } from '../v3/watch.js';
-import { bytesOf, textOf } from './bytes.js';
+import { bytesOf, textOf } from '../command-line/bytes.js';
 import { Exit, badArguments } from './exit.js';
 import type { Context } from './context.js';
 import { rangeAnswer } from './key-commands.js';

@@ -1,7 +1,7 @@
 // member add, remove, update, promote and list.
 import { rpcs } from '@corral/etcd3';
 import type { Member, ResponseHeader } from '@corral/etcd3';
-import { bytesOf } from './bytes.js';
+import { bytesOf } from '../command-line/bytes.js';
 import { Exit, badArguments } from './exit.js';
 import type { Context } from './context.js';
 import { fieldLine, headerFields, messageForms, tableForms } from './display.js';

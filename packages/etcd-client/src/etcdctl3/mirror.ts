@@ -3,7 +3,7 @@ import { rangeOf } from '../v3/bytes.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import type { RequestOf } from '../v3/caller.js';
 import { watchResponses } from '../v3/watch.js';
-import { bytesOf } from './bytes.js';
+import { bytesOf } from '../command-line/bytes.js';
 import { tlsOf } from './connect.js';
 import { Exit, badArguments } from './exit.js';
 import { onlyWord } from './flags.js';

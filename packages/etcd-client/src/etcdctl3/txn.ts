@@ -2,7 +2,7 @@
 import { rpcs } from '@corral/etcd3';
 import type { MessageOf, responseOp } from '@corral/etcd3';
 import type { RequestOf, ResponseOf } from '../v3/caller.js';
-import { textOf } from './bytes.js';
+import { textOf } from '../command-line/bytes.js';
 import { commandFlags } from './command-table.js';
 import { Exit, badArguments } from './exit.js';
 import type { Context } from './context.js';

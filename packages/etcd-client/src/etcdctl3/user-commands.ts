@@ -4,7 +4,7 @@ import type { Permission, RpcName } from '@corral/etcd3';
 import type { RequestOf, ResponseOf } from '../v3/caller.js';
 import { endOfPrefix } from '../v3/bytes.js';
 import { isEtcd3Failure } from '../v3/errors.js';
-import { bytesOf, textOf } from './bytes.js';
+import { bytesOf, textOf } from '../command-line/bytes.js';
 import { badArguments } from './exit.js';
 import type { Context } from './context.js';
 import { fieldLine, headerFields, messageForms } from './display.js';

@@ -4,7 +4,7 @@ import type { WatchResponse } from '@corral/etcd3';
 import { endOfPrefix } from '../v3/bytes.js';
 import { Etcd3ApiError } from '../v3/errors.js';
 import { watchResponses } from '../v3/watch.js';
-import { bytesOf, textOf } from './bytes.js';
+import { bytesOf, textOf } from '../command-line/bytes.js';
 import { commandFlags } from './command-table.js';
 import { Exit, badArguments } from './exit.js';
 import type { Context } from './context.js';
