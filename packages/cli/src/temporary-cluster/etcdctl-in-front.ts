@@ -1,5 +1,6 @@
 // etcd's own etcdctl refuses a flag beside its variable. A script that gives it ETCD_ENDPOINTS by a flag does not know
 // that Corral has set the variable, too. So a script in front of it takes back what Corral has set, where a flag says it.
+// It also chooses a member for `snapshot save`, which refuses several endpoints.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
@@ -33,5 +34,23 @@ function scriptFor(real: string, dropsApi: boolean): string {
     const name = `ETCDCTL_${flag.toUpperCase()}`;
     return `  --${flag} | --${flag}=*) [ "$${name}" != "$CORRAL_${name}" ] || unset ${name} ;;\n`;
   });
-  return `#!/bin/sh\nfor word; do case $word in\n  --) break ;;\n${cases.join('')}esac; done\n${api}exec ${shellWord(real)} "$@"\n`;
+  const etcdctl = shellWord(real);
+  return `#!/bin/sh\nfor word; do case $word in\n  --) break ;;\n${cases.join('')}esac; done\n${api}${memberChoice(etcdctl)}exec ${etcdctl} "$@"\n`;
+}
+
+/** Prefers a member with a quorum, then any that responds. A refusal for lack of a password is a response. */
+function memberChoice(etcdctl: string): string {
+  return `case "$ETCDCTL_ENDPOINTS" in *,*) [ "$ETCDCTL_ENDPOINTS" = "$CORRAL_ETCDCTL_ENDPOINTS" ] &&
+  case " $* " in *' snapshot save '*)
+    for check in health status; do
+      for url in $(echo "$ETCDCTL_ENDPOINTS" | tr , ' '); do
+        case $(ETCDCTL_ENDPOINTS=$url ETCDCTL_COMMAND_TIMEOUT=2s ${etcdctl} endpoint $check 2>&1 </dev/null) in
+          *'deadline exceeded'* | *'no leader'* | *'timed out'*) ;;
+          *) ETCDCTL_ENDPOINTS=$url; break 2 ;;
+        esac
+      done
+    done
+  esac
+esac
+`;
 }

@@ -12,7 +12,7 @@ export type Io = {
   /** Shows a prompt and gives a line of input that is not shown, without blanks around it. */
   readonly readPassword: (prompt: string) => Promise<string>;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Nobody has chosen an API. */
+  /** ETCDCTL_API is unset, so a command may use both APIs. */
   readonly isFree?: boolean;
   /** SRV records of a name; default the system's DNS. */
   readonly resolveSrv?: (

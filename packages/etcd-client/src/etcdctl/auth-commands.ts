@@ -1,14 +1,21 @@
 // Commands on auth: the switch, users and roles. Every failure ends with 1 and the words of the
 // server alone. (etcdctl 2.3, and its real output)
 import { ClientError } from '../errors.js';
-import type { RoleInfo } from '../auth.js';
+import type { Permissions } from '../auth.js';
+import type { Change } from '../both-apis/accounts.js';
+import type { BothAccounts } from '../both-apis/both-accounts.js';
 import { unavailableText } from './unavailable.js';
-import { EtcdctlExit, refuseWords, serverWords } from './context.js';
+import { EtcdctlExit, otherApiOptions, refuseWords, serverWords } from './context.js';
 import type { CommandContext } from './context.js';
 import { splitUser } from '../command-line/connection.js';
 
-export async function runAuth(context: CommandContext): Promise<number> {
-  const { command } = context.parsed;
+/** `both` is there while no API is chosen. */
+type AuthContext = CommandContext & { readonly both: BothAccounts | undefined };
+
+export async function runAuth(given: CommandContext): Promise<number> {
+  const { command } = given.parsed;
+  using both = given.isFree === true ? await openBoth(given) : undefined;
+  const context = { ...given, both };
   try {
     if (command.startsWith('user ')) await runUser(context, command.slice('user '.length));
     else if (command.startsWith('role ')) await runRole(context, command.slice('role '.length));
@@ -23,90 +30,124 @@ export async function runAuth(context: CommandContext): Promise<number> {
   }
 }
 
-async function runSwitch({ client, parsed, stdout, limits }: CommandContext): Promise<void> {
-  refuseWords(parsed);
-  if (parsed.command === 'auth enable') {
-    await client.auth.enable(limits());
-    stdout('Authentication Enabled\n');
-  } else {
-    await client.auth.disable(limits());
-    stdout('Authentication Disabled\n');
-  }
+async function openBoth(context: CommandContext): Promise<BothAccounts> {
+  const { BothAccounts } = await import('../both-apis/both-accounts.js');
+  return new BothAccounts('v2', otherApiOptions(context), context);
 }
 
-async function runUser(context: CommandContext, command: string): Promise<void> {
+/** `request` makes the change in the v2 API. */
+function apply({ both }: AuthContext, change: Change, request: () => Promise<void>): Promise<void> {
+  return both === undefined ? request() : both.change(change, request);
+}
+
+async function runSwitch(context: AuthContext): Promise<void> {
   const { client, parsed, stdout, limits } = context;
+  refuseWords(parsed);
+  const kind = parsed.command === 'auth enable' ? 'enable' : 'disable';
+  await apply(context, { kind }, () => client.auth[kind](limits()));
+  stdout(`Authentication ${kind === 'enable' ? 'Enabled' : 'Disabled'}\n`);
+}
+
+async function runUser(context: AuthContext, command: string): Promise<void> {
+  const { both, client, parsed, stdout, limits } = context;
   const { auth } = client;
   if (command === 'list') {
     refuseWords(parsed);
-    for (const { name } of await auth.users(limits())) stdout(`${name}\n`);
+    const names = (await both?.users()) ?? (await auth.users(limits())).map(({ name }) => name);
+    for (const name of names) stdout(`${name}\n`);
     return;
   }
   const missing = 'Please provide a username\n';
   if (command === 'grant' || command === 'revoke') {
     const roles = wantedRoles(context);
-    const name = onlyWord(context, missing);
-    if (command === 'grant') await auth.grantRoles(name, roles, limits());
-    else await auth.revokeRoles(name, roles, limits());
-    stdout(`User ${name} updated\n`);
+    const user = onlyWord(context, missing);
+    await apply(context, { kind: `${command} roles`, user, roles }, () =>
+      auth[`${command}Roles`](user, roles, limits()),
+    );
+    stdout(`User ${user} updated\n`);
     return;
   }
   const name = onlyWord(context, missing);
+  const setPassword = (
+    kind: 'add user' | 'set password',
+    user: string,
+    password: string,
+  ): Promise<void> =>
+    apply(context, { kind, user, password }, () => auth.setPassword(user, password, limits()));
   switch (command) {
     case 'add': {
       const { user, password } = splitUser(name);
-      await auth.setPassword(user, password ?? (await askNew(context)), limits());
+      await setPassword('add user', user, password ?? (await askNew(context)));
       stdout(`User ${user} created\n`);
       return;
     }
     case 'get': {
-      const { roles } = await auth.user(name, limits());
+      const roles = (await both?.rolesOf(name)) ?? (await auth.user(name, limits())).roles;
       // As many blanks as roles: a slip of etcdctl that scripts have seen ever since.
       stdout(`User: ${name}\nRoles: ${' '.repeat(roles.length)}${roles.join(' ')}\n`);
       return;
     }
     case 'remove':
-      await auth.removeUser(name, limits());
+      await apply(context, { kind: 'remove user', user: name }, () =>
+        auth.removeUser(name, limits()),
+      );
       stdout(`User ${name} removed\n`);
       return;
     default:
-      await auth.setPassword(name, await askNew(context), limits());
+      await setPassword('set password', name, await askNew(context));
       stdout('Password updated\n');
   }
 }
 
-async function runRole(context: CommandContext, command: string): Promise<void> {
-  const { client, parsed, stdout, limits } = context;
+async function runRole(context: AuthContext, command: string): Promise<void> {
+  const { both, client, parsed, stdout, limits } = context;
   const { auth } = client;
   if (command === 'list') {
     refuseWords(parsed);
-    for (const { name } of await auth.roles(limits())) stdout(`${name}\n`);
+    const names = (await both?.roles()) ?? (await auth.roles(limits())).map(({ name }) => name);
+    for (const name of names) stdout(`${name}\n`);
     return;
   }
   const missing = 'Please provide a role name\n';
   if (command === 'grant' || command === 'revoke') {
     const permissions = wantedPermissions(context);
-    const name = onlyWord(context, missing);
-    await auth[command](name, permissions, limits());
-    stdout(`Role ${name} updated\n`);
+    const role = onlyWord(context, missing);
+    const [pattern] = [...permissions.read, ...permissions.write];
+    const [read, write] = [permissions.read, permissions.write].map((patterns) =>
+      patterns.length === 0 ? undefined : command === 'grant',
+    );
+    await apply(context, { kind: 'set permission', role, pattern, read, write }, () =>
+      auth[command](role, permissions, limits()),
+    );
+    stdout(`Role ${role} updated\n`);
     return;
   }
-  const name = onlyWord(context, missing);
+  const role = onlyWord(context, missing);
   switch (command) {
     case 'add':
-      if (await roleExists(context, name)) {
-        throw new EtcdctlExit(1, `Role ${name} already exists\n`);
-      }
-      await auth.addRole(name, limits());
-      stdout(`Role ${name} created\n`);
+      await apply(context, { kind: 'add role', role }, () => addRole(context, role));
+      stdout(`Role ${role} created\n`);
       return;
     case 'remove':
-      await auth.removeRole(name, limits());
-      stdout(`Role ${name} removed\n`);
+      await apply(context, { kind: 'remove role', role }, () => auth.removeRole(role, limits()));
+      stdout(`Role ${role} removed\n`);
       return;
     default:
-      stdout(renderRole(await auth.role(name, limits())));
+      stdout(
+        renderRole(
+          role,
+          (await both?.permissionsOf(role)) ?? (await auth.role(role, limits())).permissions,
+        ),
+      );
   }
+}
+
+async function addRole(context: CommandContext, name: string): Promise<void> {
+  if (await roleExists(context, name)) {
+    const details = { status: 409 };
+    throw new ClientError('E_AUTH_REFUSED', `Role ${name} already exists`, { details });
+  }
+  await context.client.auth.addRole(name, context.limits());
 }
 
 async function roleExists({ client, limits }: CommandContext, name: string): Promise<boolean> {
@@ -119,10 +160,9 @@ async function roleExists({ client, limits }: CommandContext, name: string): Pro
   }
 }
 
-function renderRole({ name, permissions }: RoleInfo): string {
+function renderRole(name: string, { read, write }: Permissions): string {
   const lines = (patterns: readonly string[]): string =>
     patterns.map((pattern) => `\t${pattern}\n`).join('');
-  const { read, write } = permissions;
   return `Role: ${name}\nKV Read:\n${lines(read)}KV Write:\n${lines(write)}`;
 }
 

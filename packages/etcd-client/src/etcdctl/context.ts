@@ -2,7 +2,7 @@
 import { CodedError } from '@corral/kit';
 import type { ClientError } from '../errors.js';
 import type { EtcdClient } from '../etcd-client.js';
-import type { CallOptions } from '../client.js';
+import type { CallOptions, EtcdClientOptions } from '../client.js';
 import type { ConnectionOptions } from '../request.js';
 import type { Io } from '../command-line/io.js';
 import type { Parsed } from './flags.js';
@@ -13,6 +13,8 @@ export type CommandContext = Io & {
   readonly connection: ConnectionOptions;
   readonly parsed: Parsed;
   readonly form: string;
+  /** --total-timeout. */
+  readonly timeoutMs: number;
   /** What is left of --total-timeout, which begins with the first call. Not for watches. */
   readonly limits: () => CallOptions;
   /** Prints with --debug. */
@@ -20,6 +22,12 @@ export type CommandContext = Io & {
   /** Learns the members' own addresses, unless --no-sync. */
   readonly sync: () => Promise<void>;
 };
+
+/** For a client of the v3 API that reaches the same members as the same user. */
+export function otherApiOptions(context: CommandContext): EtcdClientOptions {
+  const { client, connection, timeoutMs } = context;
+  return { ...connection, endpoints: client.endpoints, timeoutMs };
+}
 
 /** A message and its exit code; `text` is printed as it stands. */
 export class EtcdctlExit extends CodedError<'E_ETCDCTL_EXIT'> {

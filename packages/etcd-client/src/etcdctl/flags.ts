@@ -19,9 +19,13 @@ export type Parsed = {
 
 const help: Flag = { names: ['help', 'h'], usage: 'show help' };
 
-/** Throws EtcdctlUsageError with what to print. */
-export function parseCommandLine(words: readonly string[]): Parsed {
-  const head = readFlags(words, globalFlags, undefined);
+const credentialsOfV3: readonly Flag[] = ['user', 'password'].map((name) => {
+  return { names: [name], value: { text: 'value' }, usage: '' };
+});
+
+/** Throws EtcdctlUsageError with what to print. `isFree`: no API is chosen, so v3's flags for credentials work too. */
+export function parseCommandLine(words: readonly string[], isFree = false): Parsed {
+  const head = readFlags(words, [...globalFlags, ...(isFree ? credentialsOfV3 : [])], undefined);
   let [command = '', ...rest] = head.rest;
   if (groups[command] !== undefined && rest[0] !== undefined) {
     const group = command;

@@ -1,7 +1,7 @@
 // Commands on keys.
 import { posix } from 'node:path';
-import { rawTextBytes } from '@corral/kit';
 import type { KeyResponse } from '../answers.js';
+import { errorText } from '../command-line/error-text.js';
 import { isEtcdError } from '../errors.js';
 import type { SetOptions } from '../keys.js';
 import { readNumber } from './flags.js';
@@ -24,9 +24,7 @@ export async function runKeyCommand(context: CommandContext): Promise<number> {
     case 'get': {
       const options = { ...context.limits(), sorted: has('sort'), quorum: has('quorum') };
       const response = await client.keys.get(key(), options).catch(async (error: unknown) => {
-        if (context.isFree === true && isEtcdError(error, 100) && (await printFromV3(context))) {
-          return undefined;
-        }
+        if (await isPrintedFromV3(context, error)) return undefined;
         throw error;
       });
       if (response === undefined) return 0;
@@ -74,25 +72,26 @@ export async function runKeyCommand(context: CommandContext): Promise<number> {
       return print(context, response, ({ node }) => renderListing(node, has('p')));
     }
     case 'watch':
-      return watch(context, key());
+      return isForBothApis(context) && flags.size === 0
+        ? watchBoth(context, key())
+        : watch(context, key());
     default:
       throw new EtcdctlExit(3, `No help topic for '${command}'\n`);
   }
 }
 
-/** As the other etcdctl prints it; false where the v3 API does not have the key, or is not there. */
-async function printFromV3({ client, connection, ...context }: CommandContext): Promise<boolean> {
-  const { form, limits, parsed, stdout } = context;
-  const [key = ''] = parsed.words;
-  if (form !== 'simple') return false;
-  const { Etcd3Client } = await import('../v3/etcd3-client.js');
-  await using other = new Etcd3Client({ ...connection, endpoints: client.endpoints });
-  const found = await other.get(rawTextBytes(key), limits()).catch(() => undefined);
-  if (found === undefined) return false;
-  stdout(`${key}\n`);
-  stdout(found.valueBytes);
-  stdout('\n');
-  return true;
+function isForBothApis({ isFree, form, parsed }: CommandContext): boolean {
+  return isFree === true && form === 'simple' && parsed.words[0] !== '';
+}
+
+/** A key that v2 lacks, or does not show to this user, may be one of v3. */
+async function isPrintedFromV3(context: CommandContext, error: unknown): Promise<boolean> {
+  const isMissing = isEtcdError(error, 100);
+  if (!isForBothApis(context) || !(isMissing || isEtcdError(error, 110))) return false;
+  const { printFromV3 } = await import('./v3-keys.js');
+  const printed = printFromV3(context, context.parsed.words[0] ?? '');
+  // When both APIs refuse, one refusal is enough.
+  return isMissing ? printed : printed.catch(() => false);
 }
 
 async function remove(context: CommandContext, key: string): Promise<number> {
@@ -108,6 +107,36 @@ async function remove(context: CommandContext, key: string): Promise<number> {
     prevIndex,
   });
   return print(context, response);
+}
+
+/**
+ * Each API behaves as with its own etcdctl: changes in v3 are printed as they come, and the first one in v2 ends the
+ * command. When one API refuses the user, the other is still watched.
+ */
+async function watchBoth(context: CommandContext, key: string): Promise<number> {
+  const { watchV3 } = await import('./v3-keys.js');
+  const ended = new AbortController();
+  const signal = AbortSignal.any([context.signal, ended.signal]);
+  const warn = (api: string, error: unknown): void =>
+    context.stderr(`Warning: not watching the ${api} API: ${errorText(error)}\n`);
+  let onBegin = (): void => undefined;
+  const begun = new Promise<true>((resolve) => (onBegin = () => resolve(true)));
+  const [word = ''] = context.parsed.words;
+  const inV3 = watchV3(context, word, signal, onBegin).catch((error: unknown) => {
+    if (!signal.aborted) warn('v3', error);
+  });
+  try {
+    return await watch(context, key);
+  } catch (error) {
+    if (!isEtcdError(error, 110) || (await Promise.race([begun, inV3])) !== true) throw error;
+    warn('v2', error);
+    await inV3;
+    if (context.signal.aborted) return 0;
+    throw error;
+  } finally {
+    ended.abort();
+    await inV3;
+  }
 }
 
 async function watch(context: CommandContext, key: string): Promise<number> {

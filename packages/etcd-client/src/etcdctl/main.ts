@@ -14,12 +14,21 @@ process.once('SIGINT', interrupt);
 const input = new StandardInput();
 const own = ownProcess(process);
 
+const chosen = process.env['ETCDCTL_API'] || undefined;
+/** A command that finds no v2 API starts again in v3, and must not ask twice. */
+const passwords = new Map<string, Promise<string>>();
+
 const io = {
   ...own,
   readInput: () => input.whole(),
   readLine: () => input.line(),
   readLines: () => input.lines(),
-  readPassword: (prompt: string) => input.password(prompt),
+  readPassword: (prompt: string) => {
+    const password = passwords.get(prompt) ?? input.password(prompt);
+    passwords.set(prompt, password);
+    return password;
+  },
+  isFree: chosen === undefined,
   environment: ownVariables(),
   signal: interrupted.signal,
 };
@@ -29,14 +38,13 @@ const words =
   process.exit(1);
 
 // Each API has a client and commands of its own; only those that are asked for are loaded.
-const chosen = process.env['ETCDCTL_API'] || undefined;
 const which = chosen === undefined ? await import('./which-api.js') : undefined;
 if ((chosen ?? which?.apiOf(words)) === '3') {
   process.exitCode = await runByV3();
 } else {
   const { runEtcdctl } = await import('./run.js');
   const withoutV2 = which?.servesForV3(words, io.environment) === true ? runByV3 : undefined;
-  process.exitCode = await runEtcdctl(words, { ...io, isFree: chosen === undefined }, withoutV2);
+  process.exitCode = await runEtcdctl(words, io, withoutV2);
 }
 input.close();
 

@@ -1,6 +1,6 @@
 // How etcdctl reaches a cluster: endpoints from flags, variables or SRV records, and the files of
 // TLS. Order and texts are etcdctl's. (etcdctl 2.3, command/util.go; client/srv.go)
-import { errorMessage, readClientTls } from '@corral/kit';
+import { errorMessage, isMarked, readClientTls } from '@corral/kit';
 import type { ClientTls } from '@corral/kit';
 import { discover } from '../command-line/connection.js';
 import type { Io } from '../command-line/io.js';
@@ -19,6 +19,11 @@ export async function readEndpoints(parsed: Parsed, io: Io): Promise<readonly st
     });
   }
   const sources = ['endpoints', 'endpoint', 'peers'];
+  // What Corral has set yields to each of these flags, not only to --endpoints.
+  if (isMarked('ETCDCTL_ENDPOINTS', io.environment)) {
+    const flagged = sources.map((name) => setting(parsed, {}, name)).find(Boolean);
+    if (flagged !== undefined) return readEndpointList(flagged);
+  }
   const given = sources.map((name) => setting(parsed, io.environment, name));
   const text = given.find((one) => one !== undefined) ?? defaultEndpoints;
   return readEndpointList(text);

@@ -41,7 +41,7 @@ export async function runEtcdctl(
 }
 
 async function run(words: readonly string[], io: Io): Promise<number> {
-  const parsed = parseCommandLine(words);
+  const parsed = parseCommandLine(words, io.isFree);
   const { global, command } = parsed;
   if (global.has('version')) {
     io.stdout(`etcdctl version ${version}\n`);
@@ -85,7 +85,17 @@ async function run(words: readonly string[], io: Io): Promise<number> {
       if (!global.has('no-sync')) await sync(client, trace);
       trace(`Cluster-Endpoints: ${client.endpoints.join(', ')}\n`);
     };
-    const context = { ...io, client, connection, parsed, form, limits, trace, sync: learn };
+    const context = {
+      ...io,
+      client,
+      connection,
+      parsed,
+      form,
+      timeoutMs,
+      limits,
+      trace,
+      sync: learn,
+    };
     return await runCommand(context);
   } finally {
     client.close();
@@ -164,13 +174,20 @@ function report(error: unknown, io: Io): number {
   return 4;
 }
 
-/** `--username`, or ETCDCTL_USERNAME as etcdctl 3.4 has it; asks for a password that is not there. */
+/**
+ * `--username`, or ETCDCTL_USERNAME as etcdctl 3.4 has it; asks for a password that is not there. While no API is
+ * chosen, the flags and variables of v3 work as well.
+ */
 async function readCredentials(
   { global }: Parsed,
   io: Io,
 ): Promise<{ readonly username?: string; readonly password?: string }> {
-  const given = global.get('username')?.[0] ?? io.environment['ETCDCTL_USERNAME'] ?? '';
+  const ofV3 = io.isFree === true ? io.environment : {};
+  const flag = global.get('username')?.[0] ?? global.get('user')?.[0];
+  const given = flag ?? (io.environment['ETCDCTL_USERNAME'] || ofV3['ETCDCTL_USER']) ?? '';
   if (given === '') return {};
+  const separate = global.get('password')?.[0] ?? ofV3['ETCDCTL_PASSWORD'] ?? '';
+  if (separate !== '' && !given.includes(':')) return { username: given, password: separate };
   const { user, password } = splitUser(given);
   return { username: user, password: password ?? (await io.readPassword('Password: ')) };
 }

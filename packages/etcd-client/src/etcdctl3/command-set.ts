@@ -2,7 +2,7 @@
 import { commands, groups } from './command-table.js';
 import type { Command } from './command-table.js';
 import type { Flag } from './flags.js';
-import { globalFlags } from './global-flags.js';
+import { freeGlobalFlags, globalFlags } from './global-flags.js';
 
 export type CommandSet = {
   readonly program: string;
@@ -20,3 +20,6 @@ export const etcdctl: CommandSet = {
   groups,
   globalFlags,
 };
+
+/** etcdctl while no API is chosen. */
+export const freeEtcdctl: CommandSet = { ...etcdctl, globalFlags: freeGlobalFlags };

@@ -271,3 +271,8 @@ export function commandOf(name: string): Command | undefined {
 export function commandFlags(name: string): readonly Flag[] {
   return commandOf(name)?.flags ?? [];
 }
+
+/** Whether the command needs no server. */
+export function isOffline(name: string): boolean {
+  return ['snapshot restore', 'snapshot status', 'version'].includes(name);
+}

@@ -276,10 +276,19 @@ function showAlarms({ show }: Context, answer: ResponseOf<'alarm'>): void {
   });
 }
 
+/** The leader's own client URLs: Corral's endpoints may be those of a proxy, or of members that are down. */
+async function leaderEndpoints({ flags, caller, limits }: Context): Promise<readonly Endpoint[]> {
+  const { members } = await caller.call('memberList', { linearizable: true }, limits);
+  const { leader } = await caller.call('status', {}, limits);
+  const urls = members.find(({ id }) => id === leader)?.clientUrls ?? [];
+  return urls.flatMap((url) => endpointOf(url, flags));
+}
+
 export async function runMoveLeader(context: Context): Promise<void> {
-  const { words, endpoints, limits, show } = context;
+  const { words, limits, show } = context;
   const word = onlyWord(words, 'move-leader command needs 1 argument');
   const targetId = memberIdOf(word, (why) => why);
+  const endpoints = context.choosesMember ? await leaderEndpoints(context) : context.endpoints;
   for (const endpoint of endpoints) {
     const caller = context.callerAt(endpoint);
     const { header, leader } = await caller.call('status', {}, limits);

@@ -36,6 +36,12 @@ export const globalFlags: readonly Flag[] = [
   { ...text('write-out', 'simple, fields, json, protobuf or table', 'simple'), short: 'w' },
 ];
 
+/** While no API is chosen, the v2 spelling of --user works too. */
+export const freeGlobalFlags: readonly Flag[] = [
+  ...globalFlags,
+  { ...text('username', 'the same as --user'), short: 'u' },
+];
+
 export const helpFlag: Flag = { ...bool('help', ''), short: 'h' };
 
 const prefix = 'ETCDCTL_';
@@ -53,6 +59,16 @@ export function conflictingVariable(
     .find((variable) => {
       return environment[variable] !== undefined && !isMarked(variable, environment);
     });
+}
+
+/** Turns the v2 spelling of --user, flag or variable, into that flag; gives the remaining variables. */
+export function readUsername(
+  flags: Flags,
+  { ETCDCTL_USERNAME: variable = '', ...rest }: Readonly<Record<string, string | undefined>>,
+): Readonly<Record<string, string | undefined>> {
+  const user = flags.text('username') || (rest['ETCDCTL_USER'] ? '' : variable);
+  if (user !== '' && !flags.isGiven('user')) flags.set('user', user);
+  return rest;
 }
 
 /** Fills in what the command line leaves open; gives the variables that mean nothing. */

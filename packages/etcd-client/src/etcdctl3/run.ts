@@ -1,10 +1,13 @@
 // etcdctl with ETCDCTL_API=3: one command against a cluster. Texts and exit codes are those of the original.
-import { nearestName } from '@corral/kit';
+import { isMarked, nearestName } from '@corral/kit';
 import { failures } from '@corral/etcd3';
+import { BothAccounts } from '../both-apis/both-accounts.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import { isEtcd3Failure } from '../v3/errors.js';
 import { runCheckPerf } from './check-perf.js';
-import { commandFlags, commandOf, commands } from './command-table.js';
+import { etcdctl, freeEtcdctl } from './command-set.js';
+import type { CommandSet } from './command-set.js';
+import { commandFlags, commandOf, commands, isOffline } from './command-table.js';
 import type { CommandName } from './command-table.js';
 import { connectionOf, endpointsOf } from './connect.js';
 import { errorText, reasonsOf } from '../command-line/error-text.js';
@@ -16,7 +19,7 @@ import { runDowngrade } from './downgrade.js';
 import * as endpoints from './endpoint-commands.js';
 import { findCommand } from './find-command.js';
 import { UsageExit, parseWords } from './flags.js';
-import { conflictingVariable, globalFlags, helpFlag, readVariables } from './global-flags.js';
+import { conflictingVariable, helpFlag, readUsername, readVariables } from './global-flags.js';
 import { globalHelp, helpText, version } from './help.js';
 import * as keys from './key-commands.js';
 import * as leases from './lease-commands.js';
@@ -89,12 +92,9 @@ export const interruptedCode = 130;
 /** These take a signal as the end of their work. */
 const endsBySignal = new Set<string>(['lock', 'elect']);
 
-/** These ask nobody. */
-const isOffline = new Set<string>(['snapshot restore', 'snapshot status', 'version']);
-
 /** Runs one command line; gives the exit code. Never rejects. */
 export async function runEtcdctl3(given: readonly string[], io: Io): Promise<number> {
-  const { name, rest } = findCommand(given);
+  const { name, rest } = findCommand(given, commandSetOf(io));
   try {
     await run(name, rest, io);
     return io.signal.aborted && !endsBySignal.has(name) ? interruptedCode : 0;
@@ -109,8 +109,16 @@ export async function runEtcdctl3(given: readonly string[], io: Io): Promise<num
   }
 }
 
+function commandSetOf({ isFree }: Io): CommandSet {
+  return isFree === true ? freeEtcdctl : etcdctl;
+}
+
 async function run(name: string, rest: readonly string[], io: Io): Promise<void> {
-  const parsed = parseWords(rest, [...commandFlags(name), ...globalFlags, helpFlag]);
+  const parsed = parseWords(rest, [
+    ...commandFlags(name),
+    ...commandSetOf(io).globalFlags,
+    helpFlag,
+  ]);
   const { flags, words } = parsed;
   if (commandOf(name) === undefined) {
     const [word = ''] = words;
@@ -123,14 +131,15 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
     io.stdout(helpText(name));
     return;
   }
-  const conflict = isOffline.has(name) ? undefined : conflictingVariable(flags, io.environment);
+  const conflict = isOffline(name) ? undefined : conflictingVariable(flags, io.environment);
   if (conflict !== undefined) {
     const how = 'either unset environment variable or disable flag';
     const why = `is shadowed by corresponding command-line flag (${how})`;
     io.stderr(`conflicting environment variable "${conflict}" ${why}\n`);
     throw new Exit('error');
   }
-  for (const variable of readVariables(flags, io.environment)) {
+  const environment = io.isFree === true ? readUsername(flags, io.environment) : io.environment;
+  for (const variable of readVariables(flags, environment)) {
     io.stderr(`Warning: the variable ${variable} means nothing to etcdctl\n`);
   }
   const display = displayOf(flags.text('write-out'), flags.bool('hex'), io.stdout);
@@ -142,12 +151,21 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
     callers.push(caller);
     return caller;
   };
+  const urls = known.map(({ url }) => url);
+  const isForBoth = io.isFree === true && /^(user|role|auth) /.test(name);
+  using both = isForBoth
+    ? new BothAccounts('v3', { ...connection, endpoints: urls }, io)
+    : undefined;
   const context: Context = {
     ...display,
     ...parsed,
     io,
     endpoints: known,
-    caller: callerFor(known.map(({ url }) => url)),
+    choosesMember:
+      isMarked('ETCDCTL_ENDPOINTS', environment) &&
+      flags.text('endpoints') === environment['ETCDCTL_ENDPOINTS'],
+    both,
+    caller: callerFor(urls),
     callerAt: ({ url }) => callerFor([url]),
     limits: { signal: io.signal },
   };

@@ -1,8 +1,9 @@
 // snapshot save, restore and status. Files are databases of etcd, behind which their SHA-256 stands.
 import { open, rename, rm } from 'node:fs/promises';
-import { DatabaseReader, summaryOf } from '@corral/etcd3';
+import { DatabaseReader, failures, summaryOf } from '@corral/etcd3';
 import { errorMessage, systemErrorCode } from '@corral/kit';
 import { notStarted, storeProgram } from '../command-line/store-program.js';
+import { isEtcd3Failure } from '../v3/errors.js';
 import { listen } from '../v3/listen.js';
 import { commandFlags } from './command-table.js';
 import { errorText } from '../command-line/error-text.js';
@@ -12,11 +13,17 @@ import type { Context } from './context.js';
 import { fieldLine, tableForms } from './display.js';
 import { sizeText } from './go-text.js';
 
+const accessFailures = [
+  failures.emptyUserName,
+  failures.authenticationFailed,
+  failures.permissionDenied,
+];
+
 export async function runSnapshotSave(context: Context): Promise<void> {
-  const { words, flags, endpoints, io, print } = context;
+  const { words, flags, endpoints, choosesMember, io, print } = context;
   const path = onlyWord(words, 'snapshot save expects one argument');
   const [endpoint] = endpoints;
-  if (endpoint === undefined || endpoints.length > 1) {
+  if (endpoint === undefined || (endpoints.length > 1 && !choosesMember)) {
     const names = endpoints.map(({ name }) => name).join(' ');
     const why = 'snapshot must be requested to one selected node, not multiple';
     throw new Exit('interrupted', `${why} [${names}]`);
@@ -26,7 +33,8 @@ export async function runSnapshotSave(context: Context): Promise<void> {
     : io.signal;
   const part = `${path}.part`;
   try {
-    await receive(context, endpoint.url, part, limit);
+    const url = endpoints.length > 1 ? await currentMember(context) : endpoint.url;
+    await receive(context, url, part, limit);
     // Refuses a file that is cut off or damaged.
     new DatabaseReader(part)[Symbol.dispose]();
     await rename(part, path);
@@ -35,6 +43,32 @@ export async function runSnapshotSave(context: Context): Promise<void> {
     throw new Exit('interrupted', errorText(error));
   }
   print(`Snapshot saved at ${path}\n`);
+}
+
+/** A member that has every committed write; without a quorum, the one that has applied the most. */
+async function currentMember({
+  caller,
+  callerAt,
+  endpoints,
+  io,
+  limits,
+}: Context): Promise<string> {
+  try {
+    return (await caller.call('range', { key: 'health', countOnly: true }, limits)).endpoint;
+  } catch (error) {
+    if (accessFailures.some((failure) => isEtcd3Failure(error, failure))) throw error;
+    const asked = await Promise.allSettled(
+      endpoints.map((one) => callerAt(one).call('status', {}, limits)),
+    );
+    const [newest] = asked
+      .flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
+      .sort((a, b) => b.raftAppliedIndex - a.raftAppliedIndex);
+    if (newest === undefined) throw error;
+    io.stderr(
+      `Warning: no quorum; the snapshot of ${newest.endpoint} may lack the latest writes\n`,
+    );
+    return newest.endpoint;
+  }
 }
 
 async function receive(

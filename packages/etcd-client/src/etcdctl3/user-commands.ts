@@ -1,9 +1,13 @@
 // Users, roles and their rights, and whether they count.
-import { failures, rpcs } from '@corral/etcd3';
-import type { Permission, RpcName } from '@corral/etcd3';
+import { rpcs } from '@corral/etcd3';
+import type { RpcName } from '@corral/etcd3';
+import type { Permissions } from '../auth.js';
+import type { Change } from '../both-apis/accounts.js';
+import type { BothAccounts } from '../both-apis/both-accounts.js';
+import { openEnd, patternOf, rangeText } from '../both-apis/key-patterns.js';
+import { allows, enableAuth } from '../both-apis/v3-accounts.js';
 import type { RequestOf, ResponseOf } from '../v3/caller.js';
 import { endOfPrefix } from '../v3/bytes.js';
-import { isEtcd3Failure } from '../v3/errors.js';
 import { bytesOf, textOf } from '../command-line/bytes.js';
 import { badArguments } from './exit.js';
 import type { Context } from './context.js';
@@ -12,22 +16,39 @@ import { exactly, onlyWord } from './flags.js';
 import type { Flags } from './flags.js';
 import { quoted } from './go-text.js';
 
-const openEnd = '\0';
+/** `request` makes the change in the v3 API. Undefined when only the v2 API had something to change. */
+function apply<T>(
+  { both }: Context,
+  change: Change,
+  request: () => Promise<T>,
+): Promise<T | undefined> {
+  return both === undefined ? request() : both.change(change, request);
+}
 
 /** For answers that say no more than that it is done. */
 async function change<Name extends RpcName>(
-  { caller, limits, show }: Context,
+  context: Context,
+  meaning: Change,
   name: Name,
   request: RequestOf<Name>,
   said: string,
 ): Promise<void> {
-  const answer = await caller.call(name, request, limits);
-  const { header } = answer;
+  const { caller, limits, show } = context;
+  const answer = await apply(context, meaning, () => caller.call(name, request, limits));
   show({
     simple: () => `${bytesOf(said)}\n`,
-    fields: () => headerFields(header),
-    ...messageForms(rpcs[name].response as never, answer as never),
+    fields: () => headerFields(answer?.header),
+    ...messageForms(rpcs[name].response as never, (answer ?? {}) as never),
   });
+}
+
+/** The other output formats are those of a v3 response, so they show that API alone. */
+function readsBoth({ both, form }: Context): BothAccounts | undefined {
+  return form === 'simple' ? both : undefined;
+}
+
+function lines(names: readonly string[], indent = ''): string {
+  return bytesOf(names.map((name) => `${indent}${name}\n`).join(''));
 }
 
 export async function runUserAdd(context: Context): Promise<void> {
@@ -45,7 +66,13 @@ export async function runUserAdd(context: Context): Promise<void> {
       ? given.slice(colon + 1)
       : flags.text('new-user-password') || (await newPassword(context, name));
   const request = { name, password, options: { noPassword } };
-  await change(context, 'userAdd', request, `User ${name} created`);
+  await change(
+    context,
+    { kind: 'add user', user: name, password },
+    'userAdd',
+    request,
+    `User ${name} created`,
+  );
 }
 
 /** Typed twice, or with --interactive=false the first word of a line. */
@@ -61,17 +88,30 @@ async function newPassword({ flags, io }: Context, name: string): Promise<string
 export async function runUserDelete(context: Context): Promise<void> {
   const missing = 'user delete command requires user name as its argument';
   const name = onlyWord(context.words, missing);
-  await change(context, 'userDelete', { name }, `User ${name} deleted`);
+  await change(
+    context,
+    { kind: 'remove user', user: name },
+    'userDelete',
+    { name },
+    `User ${name} deleted`,
+  );
 }
 
 export async function runUserGet(context: Context): Promise<void> {
   const { words, flags, caller, limits, print, show } = context;
   const name = onlyWord(words, 'user get command requires user name as its argument');
+  const userText = (roles: readonly string[]): string =>
+    bytesOf(`User: ${name}\nRoles:${roles.map((role) => ` ${role}`).join('')}\n`);
+  const both = flags.bool('detail') ? undefined : readsBoth(context);
+  if (both !== undefined) {
+    print(userText(await both.rolesOf(name)));
+    return;
+  }
   const answer = await caller.call('userGet', { name }, limits);
   const { roles } = answer;
   if (!flags.bool('detail')) {
     show({
-      simple: () => bytesOf(`User: ${name}\nRoles:${roles.map((role) => ` ${role}`).join('')}\n`),
+      simple: () => userText(roles),
       ...messageForms(rpcs.userGet.response, answer),
     });
     return;
@@ -83,11 +123,17 @@ export async function runUserGet(context: Context): Promise<void> {
   }
 }
 
-export async function runUserList({ words, caller, limits, show }: Context): Promise<void> {
+export async function runUserList(context: Context): Promise<void> {
+  const { words, caller, limits, print, show } = context;
   exactly(words, 0, 'user list command requires no arguments');
+  const both = readsBoth(context);
+  if (both !== undefined) {
+    print(lines(await both.users()));
+    return;
+  }
   const answer = await caller.call('userList', {}, limits);
   show({
-    simple: () => bytesOf(answer.users.map((name) => `${name}\n`).join('')),
+    simple: () => lines(answer.users),
     ...messageForms(rpcs.userList.response, answer),
   });
 }
@@ -95,14 +141,22 @@ export async function runUserList({ words, caller, limits, show }: Context): Pro
 export async function runUserPasswd(context: Context): Promise<void> {
   const missing = 'user passwd command requires user name as its argument';
   const name = onlyWord(context.words, missing);
-  const request = { name, password: await newPassword(context, name) };
-  await change(context, 'userChangePassword', request, 'Password updated');
+  const password = await newPassword(context, name);
+  const meaning = { kind: 'set password', user: name, password } as const;
+  await change(context, meaning, 'userChangePassword', { name, password }, 'Password updated');
 }
 
 export async function runUserGrantRole(context: Context): Promise<void> {
   const missing = 'user grant command requires user name and role name as its argument';
   const [user = '', role = ''] = exactly(context.words, 2, missing);
-  await change(context, 'userGrantRole', { user, role }, `Role ${role} is granted to user ${user}`);
+  const said = `Role ${role} is granted to user ${user}`;
+  await change(
+    context,
+    { kind: 'grant roles', user, roles: [role] },
+    'userGrantRole',
+    { user, role },
+    said,
+  );
 }
 
 export async function runUserRevokeRole(context: Context): Promise<void> {
@@ -110,6 +164,7 @@ export async function runUserRevokeRole(context: Context): Promise<void> {
   const [name = '', role = ''] = exactly(context.words, 2, missing);
   await change(
     context,
+    { kind: 'revoke roles', user: name, roles: [role] },
     'userRevokeRole',
     { name, role },
     `Role ${role} is revoked from user ${name}`,
@@ -119,30 +174,45 @@ export async function runUserRevokeRole(context: Context): Promise<void> {
 export async function runRoleAdd(context: Context): Promise<void> {
   const missing = 'role add command requires role name as its argument';
   const name = onlyWord(context.words, missing);
-  await change(context, 'roleAdd', { name }, `Role ${name} created`);
+  await change(
+    context,
+    { kind: 'add role', role: name },
+    'roleAdd',
+    { name },
+    `Role ${name} created`,
+  );
 }
 
 export async function runRoleDelete(context: Context): Promise<void> {
   const missing = 'role delete command requires role name as its argument';
   const role = onlyWord(context.words, missing);
-  await change(context, 'roleDelete', { role }, `Role ${role} deleted`);
+  await change(
+    context,
+    { kind: 'remove role', role },
+    'roleDelete',
+    { role },
+    `Role ${role} deleted`,
+  );
 }
 
 export async function runRoleGet(context: Context): Promise<void> {
   const missing = 'role get command requires role name as its argument';
   const role = onlyWord(context.words, missing);
-  showRole(context, role, await context.caller.call('roleGet', { role }, context.limits));
+  const both = readsBoth(context);
+  if (both !== undefined) context.print(roleText(role, await both.permissionsOf(role)));
+  else showRole(context, role, await context.caller.call('roleGet', { role }, context.limits));
+}
+
+function roleText(name: string, { read, write }: Permissions): string {
+  return `Role ${bytesOf(name)}\nKV Read:\n${lines(read, '\t')}KV Write:\n${lines(write, '\t')}`;
 }
 
 function showRole({ show }: Context, name: string, answer: ResponseOf<'roleGet'>): void {
   const { perm, header } = answer;
-  const rights = (allowed: readonly number[]): string =>
-    perm
-      .filter(({ permType }) => allowed.includes(permType))
-      .map((permission) => `\t${rangeText(permission)}\n`)
-      .join('');
+  const ranges = (access: keyof Permissions): readonly string[] =>
+    perm.filter(({ permType }) => allows(permType, access)).map(rangeText);
   show({
-    simple: () => `Role ${bytesOf(name)}\nKV Read:\n${rights([0, 2])}KV Write:\n${rights([1, 2])}`,
+    simple: () => roleText(name, { read: ranges('read'), write: ranges('write') }),
     fields: () =>
       headerFields(header) +
       perm
@@ -156,18 +226,18 @@ function showRole({ show }: Context, name: string, answer: ResponseOf<'roleGet'>
   });
 }
 
-function rangeText({ key, rangeEnd }: Pick<Permission, 'key' | 'rangeEnd'>): string {
-  if (rangeEnd === '') return key;
-  const prefix = endOfPrefix(key) === rangeEnd ? ` (prefix ${key})` : '';
-  return `[${key}, ${rangeEnd === openEnd ? '<open ended>' : `${rangeEnd})`}${prefix}`;
-}
-
-export async function runRoleList({ words, caller, limits, show }: Context): Promise<void> {
+export async function runRoleList(context: Context): Promise<void> {
+  const { words, caller, limits, print, show } = context;
   exactly(words, 0, 'role list command requires no arguments');
+  const both = readsBoth(context);
+  if (both !== undefined) {
+    print(lines(await both.roles()));
+    return;
+  }
   const answer = await caller.call('roleList', {}, limits);
   const { roles, header } = answer;
   show({
-    simple: () => bytesOf(roles.map((name) => `${name}\n`).join('')),
+    simple: () => lines(roles),
     fields: () =>
       `${headerFields(header)}"Roles" :${roles.map((role) => ` ${quoted(bytesOf(role))}`).join('')}\n`,
     ...messageForms(rpcs.roleList.response, answer),
@@ -186,7 +256,15 @@ export async function runRoleGrantPermission(context: Context): Promise<void> {
   const permType = permissionNames.indexOf(type.toLowerCase());
   if (permType < 0) throw badArguments(`invalid permission type: ${type}`);
   const perm = { permType, ...grantedRange(flags, key, end) };
-  await change(context, 'roleGrantPermission', { name, perm }, `Role ${name} updated`);
+  const [read, write] = [allows(permType, 'read'), allows(permType, 'write')];
+  const meaning = {
+    kind: 'set permission',
+    role: name,
+    pattern: patternOf(perm),
+    read,
+    write,
+  } as const;
+  await change(context, meaning, 'roleGrantPermission', { name, perm }, `Role ${name} updated`);
 }
 
 export async function runRoleRevokePermission(context: Context): Promise<void> {
@@ -203,7 +281,14 @@ export async function runRoleRevokePermission(context: Context): Promise<void> {
       ? `key ${key}`
       : `range [${key}, ${rangeEnd === openEnd ? '<open ended>' : `${end ?? textOf(rangeEnd)})`}`;
   const said = `Permission of ${what} is revoked from role ${role}`;
-  await change(context, 'roleRevokePermission', { role, ...range }, said);
+  const meaning = {
+    kind: 'set permission',
+    role,
+    pattern: patternOf(range),
+    read: false,
+    write: false,
+  } as const;
+  await change(context, meaning, 'roleRevokePermission', { role, ...range }, said);
 }
 
 function grantedRange(
@@ -225,29 +310,21 @@ function grantedRange(
   return { key, rangeEnd: isPrefix ? endOfPrefix(key) : isFromKey ? openEnd : '' };
 }
 
-/** Makes the role root for the user root where that is what is missing. */
-export async function runAuthEnable({ words, caller, limits, print }: Context): Promise<void> {
+export async function runAuthEnable(context: Context): Promise<void> {
+  const { words, caller, limits, print } = context;
   exactly(words, 0, 'auth enable command does not accept any arguments');
-  try {
-    await caller.call('authEnable', {}, limits);
-  } catch (error) {
-    if (!isEtcd3Failure(error, failures.rootRoleMissing)) throw error;
-    await caller.call('roleAdd', { name: 'root' }, limits).catch((refused: unknown) => {
-      if (!isEtcd3Failure(refused, failures.roleExists)) throw refused;
-    });
-    await caller.call('userGrantRole', { user: 'root', role: 'root' }, limits);
-    await caller.call('authEnable', {}, limits);
-  }
+  await apply(context, { kind: 'enable' }, () => enableAuth(caller, limits));
   print('Authentication Enabled\n');
 }
 
-export async function runAuthDisable({ words, caller, limits, print }: Context): Promise<void> {
+export async function runAuthDisable(context: Context): Promise<void> {
+  const { words, caller, limits, print } = context;
   exactly(words, 0, 'auth disable command does not accept any arguments');
-  await caller.call('authDisable', {}, limits);
+  await apply(context, { kind: 'disable' }, () => caller.call('authDisable', {}, limits));
   print('Authentication Disabled\n');
 }
 
-export async function runAuthStatus({ words, caller, limits, show }: Context): Promise<void> {
+export async function runAuthStatus({ words, both, caller, limits, show }: Context): Promise<void> {
   exactly(words, 0, 'auth status command does not accept any arguments');
   const answer = await caller.call('authStatus', {}, limits);
   const { enabled, authRevision, header } = answer;
@@ -259,4 +336,5 @@ export async function runAuthStatus({ words, caller, limits, show }: Context): P
       fieldLine('AuthRevision', authRevision),
     ...messageForms(rpcs.authStatus.response, answer),
   });
+  await both?.compareSwitch(enabled);
 }

@@ -150,7 +150,7 @@ function typeOf({ type }: Event): string {
   return type === 1 ? 'DELETE' : 'PUT';
 }
 
-function watchAnswer(response: WatchResponse, { pair }: Display): Answer {
+export function watchAnswer(response: WatchResponse, { pair }: Display): Answer {
   const { header, events, compactRevision, canceled, created } = response;
   const each = (of: (event: Event) => string): string => events.map(of).join('');
   return {

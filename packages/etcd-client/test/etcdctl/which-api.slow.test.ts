@@ -61,6 +61,20 @@ describe('the API of a command line', () => {
       '3',
     ]);
   });
+
+  it.each([
+    ['-u root:pw put a 1', '3'],
+    ['-u root:pw get --prefix a', '3'],
+    ['-u root:pw get a', '2'],
+    ['--user root:pw get a', '3'],
+    ['--user root:pw ls', '2'],
+    ['--user root:pw user remove bob', '2'],
+    ['--user root:pw role grant app --path /a --read', '2'],
+    ['--user root:pw member add n4 http://h:1', '2'],
+    ['--user root:pw member remove a1', '3'],
+  ])('%s is that of v%s: credentials decide only when the rest fits both', (line, api) => {
+    expect(apiOf(line.split(' '))).toBe(api);
+  });
 });
 
 describe('etcdctl', () => {

@@ -61,6 +61,7 @@ export async function startServer(
     words.push('--cert-file', tls.cert, '--key-file', tls.key);
     words.push('--client-cert-auth', '--trusted-ca-file', tls.ca);
   }
+  const lacksV2 = program === ourNewerEtcd || flags.includes('--enable-v2=false');
   const child = spawn(program, words, { stdio: 'ignore', env: { PATH: process.env['PATH'] } });
   const exited = once(child, 'exit');
   const connections = new Connections();
@@ -74,7 +75,7 @@ export async function startServer(
     const memberId = await poll(
       async () => {
         // A member is healthy a moment before it has published where clients find it.
-        const request = program === ourNewerEtcd ? membersOfV3 : membersOfV2;
+        const request = lacksV2 ? membersOfV3 : membersOfV2;
         const result = await connections.exchange(clientUrl, { ...request, timeoutMs: 1_000 });
         if (!result.ok || !result.answer.body.includes(clientUrl)) return undefined;
         const id = /"id":"([0-9a-f]+)"/i.exec(result.answer.body)?.[1];

@@ -19,6 +19,7 @@ import { tell } from '../../context/context.js';
 import { formerExceptions, newExceptions } from '../../context/proxies.js';
 import type { CommonOptions } from '../../options/forms.js';
 import { clusterAmong, oneOf, openCluster } from '../../options/options.js';
+import { explainOpenKeys } from './open-keys.js';
 import { explainApi } from './other-api.js';
 import type { StatusView } from '../../render/status.js';
 import { viewOf } from '../../view/report.js';
@@ -31,8 +32,10 @@ export async function runEtcdctl(
 ): Promise<number> {
   const chosen = context.environment['ETCDCTL_API'] || undefined;
   const api = apiOf(words, chosen);
+  // Where one is chosen, etcdctl itself knows no command of the other.
+  const given = { ...context.environment, ...(chosen === undefined ? {} : { ETCDCTL_API: api }) };
   if (needsNoStore(words, api)) {
-    return runOnMachine(['etcdctl', ...words], context.ends, context.environment);
+    return runOnMachine(['etcdctl', ...words], context.ends, given);
   }
   const cluster = await openCluster(undefined, flags, context, 'ambiguous');
   const view = await viewOf(cluster);
@@ -40,15 +43,14 @@ export async function runEtcdctl(
   // The client cannot know how this cluster gets it.
   if (api === '3') checkServesV3(cluster.plan);
   const environment = {
-    ...context.environment,
+    ...given,
     ...withMarks({ ETCDCTL_ENDPOINTS: centralNodes(view).flatMap(urlForClients).join(',') }),
-    // Where one is chosen, etcdctl itself knows no command of the other.
-    ...(chosen === undefined ? {} : { ETCDCTL_API: api }),
   };
   context.signal.throwIfAborted();
   const code = await cluster.runHere(['etcdctl', ...words], context.ends, environment);
   if (code !== 0) await explainFailure(cluster, context);
   await explainApi(cluster, words, { api, code }, context);
+  if (code === 0 && chosen !== undefined) await explainOpenKeys(cluster, words, api, context);
   return code;
 }
 

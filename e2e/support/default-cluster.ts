@@ -1,0 +1,97 @@
+// The cluster that users get: booted by a bare `corral up`, and used through the built programs and printed addresses.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { delimiter, dirname, join } from 'node:path';
+import type { ClusterStatus } from '@corral/cluster';
+
+export type Ran = {
+  readonly code: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
+};
+
+export type RunOptions = {
+  readonly input?: string;
+  readonly variables?: Readonly<Record<string, string>>;
+};
+
+export type Running = {
+  /** The output so far. */
+  readonly output: { readonly stdout: string; readonly stderr: string };
+  readonly exited: Promise<Ran>;
+  stop(): Promise<Ran>;
+};
+
+const cli = dirname(createRequire(import.meta.url).resolve('@corral/cli/package.json'));
+/** Where npm has linked the programs of this repository. */
+export const bins = join(cli, '../../node_modules/.bin');
+
+export class DefaultCluster implements AsyncDisposable {
+  /** Also the working directory of commands. The name lets the next run clean up after a killed one. */
+  readonly home = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
+  /** The client URLs that `corral up` printed. */
+  urls: readonly string[] = [];
+
+  static async up(): Promise<DefaultCluster> {
+    const cluster = new DefaultCluster();
+    try {
+      const printed = /^ {2}store +(\S+)$/m.exec(await cluster.corral('up'))?.[1];
+      if (printed === undefined) throw new Error('corral up printed no addresses');
+      cluster.urls = printed.split(',');
+      return cluster;
+    } catch (error) {
+      await cluster[Symbol.asyncDispose]();
+      throw error;
+    }
+  }
+
+  /** Resolves with the output; rejects unless the command exits with 0. */
+  async corral(...words: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await this.run(['corral', ...words]);
+    if (code !== 0) throw new Error(`corral ${words.join(' ')} exited with ${code}\n${stderr}`);
+    return stdout;
+  }
+
+  async status(): Promise<ClusterStatus> {
+    return JSON.parse((await this.run(['corral', 'status', '-o', 'json'])).stdout) as ClusterStatus;
+  }
+
+  run(command: readonly string[], options?: RunOptions): Promise<Ran> {
+    return this.start(command, options).exited;
+  }
+
+  start([program = '', ...words]: readonly string[], options: RunOptions = {}): Running {
+    const inherited = Object.entries(process.env).filter(
+      ([name]) => !/^(ETCD|CORRAL_NAME)/.test(name),
+    );
+    const env = {
+      ...Object.fromEntries(inherited),
+      CORRAL_HOME: this.home,
+      CORRAL_RUNTIME: 'process',
+      CORRAL_NAME: 'default',
+      PATH: `${bins}${delimiter}${process.env['PATH'] ?? ''}`,
+      ...options.variables,
+    };
+    const child = spawn(program, words, { cwd: this.home, env });
+    const output = { stdout: '', stderr: '' };
+    for (const stream of ['stdout', 'stderr'] as const) {
+      child[stream].setEncoding('utf8').on('data', (text: string) => (output[stream] += text));
+    }
+    // A command may exit without reading its input.
+    child.stdin.on('error', () => undefined).end(options.input ?? '');
+    const exited = once(child, 'close').then(() => ({ code: child.exitCode, ...output }));
+    const stop = (): Promise<Ran> => {
+      child.kill();
+      return exited;
+    };
+    return { output, exited, stop };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.run(['corral', 'down', '--all']);
+    rmSync(this.home, { recursive: true, force: true });
+  }
+}

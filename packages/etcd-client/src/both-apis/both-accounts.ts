@@ -1,0 +1,180 @@
+// Runs a command for users, roles or authentication on both APIs, each of which has accounts of its own. The API in
+// which the command is spelled is its "own": it comes first, and decides the output and the error texts.
+import type { Permissions } from '../auth.js';
+import type { EtcdClientOptions } from '../client.js';
+import { errorText } from '../command-line/error-text.js';
+import type { Io } from '../command-line/io.js';
+import { ClientError } from '../errors.js';
+import type { Accounts, Change, Grant, Outcome } from './accounts.js';
+import { guestWarning, openWarning } from './open-keys.js';
+import { V2Accounts } from './v2-accounts.js';
+import { V3Accounts } from './v3-accounts.js';
+
+export class BothAccounts implements Disposable {
+  readonly #v2: V2Accounts;
+  readonly #v3: V3Accounts;
+  readonly #own: Accounts;
+  readonly #other: Accounts;
+  readonly #stderr: Io['stderr'];
+
+  constructor(
+    own: Accounts['api'],
+    options: EtcdClientOptions,
+    { signal, stderr }: Pick<Io, 'signal' | 'stderr'>,
+  ) {
+    this.#v2 = new V2Accounts(options, signal);
+    this.#v3 = new V3Accounts(options, signal);
+    [this.#own, this.#other] = own === 'v2' ? [this.#v2, this.#v3] : [this.#v3, this.#v2];
+    this.#stderr = stderr;
+  }
+
+  /**
+   * Runs `request`, which makes the change in the own API, and then makes it in the other. Resolves with undefined when
+   * only the other API had something to change, so a command that failed halfway can be retried.
+   */
+  async change<T>(change: Change, request: () => Promise<T>): Promise<T | undefined> {
+    const [own, other] = [this.#own, this.#other];
+    // No transaction spans both APIs. Checking first leaves only a fault between two requests to split them.
+    await own.checkAccess();
+    const hasOther = await this.#checkOther();
+    // Read now: afterwards it takes credentials.
+    const hasGuest = change.kind === 'enable' && (own === this.#v2 || hasOther);
+    const guest = hasGuest ? await this.#v2.guestGrants() : [];
+
+    let result: T | undefined;
+    let conflict: { readonly error: unknown } | undefined;
+    try {
+      result = await request();
+    } catch (error) {
+      if (!hasOther || !own.isStateConflict(error)) throw error;
+      conflict = { error };
+    }
+    const outcomes = new Map<Accounts, Outcome>();
+    if (hasOther) outcomes.set(other, await this.#applyToOther(change, conflict === undefined));
+    if (conflict !== undefined && outcomes.get(other)?.changed === true) {
+      outcomes.set(own, await own.apply(change));
+      conflict = undefined;
+    }
+    if (change.kind === 'enable')
+      this.#warnOfOpenKeys(outcomes, conflict === undefined ? guest : []);
+    if (conflict !== undefined) throw conflict.error;
+    for (const [{ api }, { skipped }] of change.kind === 'enable' ? [] : outcomes) {
+      if (skipped !== undefined) this.#warn(`not applied to the ${api} API: ${skipped}`);
+    }
+    return result;
+  }
+
+  async users(): Promise<readonly string[]> {
+    return union(await this.#read((api) => api.users()));
+  }
+
+  async roles(): Promise<readonly string[]> {
+    return union(await this.#read((api) => api.roles()));
+  }
+
+  async rolesOf(user: string): Promise<readonly string[]> {
+    return union(await this.#read((api) => api.rolesOf(user)));
+  }
+
+  /** The entries of the own API, then those that only the other has. */
+  async permissionsOf(role: string): Promise<Permissions> {
+    const [own, other] = await this.#read((api) => api.grantsOf(role));
+    const isInOwn = ({ access, pattern }: Grant): boolean =>
+      pattern !== undefined && own.some((one) => one.access === access && one.pattern === pattern);
+    const more = other
+      .filter((one) => !isInOwn(one))
+      .map((one) => ({ ...one, text: `${one.text} (${this.#other.api} only)` }));
+    const textsOf = (access: Grant['access']): readonly string[] =>
+      [...own, ...more].filter((one) => one.access === access).map(({ text }) => text);
+    return { read: textsOf('read'), write: textsOf('write') };
+  }
+
+  /** Warns when the other API's switch is not in the state of the own. */
+  async compareSwitch(isEnabled: boolean): Promise<void> {
+    const other = await this.#readOther((api) => api.isEnabled());
+    if (other === undefined || other === isEnabled) return;
+    this.#warn(`authentication is ${other ? 'enabled' : 'disabled'} in the ${this.#other.api} API`);
+  }
+
+  [Symbol.dispose](): void {
+    this.#v2.close();
+    this.#v3.close();
+  }
+
+  /** False when the server lacks the other API. */
+  async #checkOther(): Promise<boolean> {
+    const [own, other] = [this.#own, this.#other];
+    try {
+      if (!(await other.isServed())) return false;
+      await other.checkAccess();
+      return true;
+    } catch (error) {
+      const advice = `To change only the ${own.api} API, set ETCDCTL_API=${own.api.slice(1)}.`;
+      throw failure(`${other.api} API: ${errorText(error)}\nNothing was changed. ${advice}`, error);
+    }
+  }
+
+  async #applyToOther(change: Change, isOwnChanged: boolean): Promise<Outcome> {
+    const [own, other] = [this.#own, this.#other];
+    try {
+      return await other.apply(change);
+    } catch (error) {
+      const state = `The ${own.api} API ${isOwnChanged ? 'has the change' : 'was not changed'}.`;
+      const advice =
+        change.kind === 'add user'
+          ? `To complete it: ETCDCTL_API=${other.api.slice(1)} etcdctl user add ${change.user}`
+          : 'Retry the command to complete it.';
+      throw failure(`${other.api} API: ${errorText(error)}\n${state} ${advice}`, error);
+    }
+  }
+
+  #warnOfOpenKeys(outcomes: ReadonlyMap<Accounts, Outcome>, guest: readonly Grant[]): void {
+    for (const [{ api }, { skipped }] of outcomes) {
+      if (skipped !== undefined) this.#warn(openWarning(api, skipped));
+    }
+    if (this.#v3.lacksGateway) {
+      this.#warn('v3 keys may stay open: the server has no JSON gateway to reach that API by');
+    }
+    const isV2Enabled = outcomes.get(this.#v2)?.skipped === undefined;
+    if (isV2Enabled && guest.length > 0) this.#warn(guestWarning(guest));
+  }
+
+  /** What the own API and the other have. Rejects as the own does when it refuses, or when neither has the item. */
+  async #read<T>(
+    ask: (api: Accounts) => Promise<readonly T[]>,
+  ): Promise<readonly [own: readonly T[], other: readonly T[]]> {
+    try {
+      return [await ask(this.#own), (await this.#readOther(ask)) ?? []];
+    } catch (error) {
+      const other = this.#own.isStateConflict(error) ? await this.#readOther(ask) : undefined;
+      if (other === undefined) throw error;
+      return [[], other];
+    }
+  }
+
+  async #readOther<T>(ask: (api: Accounts) => Promise<T>): Promise<T | undefined> {
+    const other = this.#other;
+    try {
+      return (await other.isServed()) ? await ask(other) : undefined;
+    } catch (error) {
+      if (!other.isStateConflict(error)) {
+        this.#warn(`could not read the ${other.api} API: ${errorText(error)}`);
+      }
+      return undefined;
+    }
+  }
+
+  #warn(text: string): void {
+    this.#stderr(`Warning: ${text}\n`);
+  }
+}
+
+/** The etcdctl of either API prints its message, and exits with 1. */
+function failure(message: string, cause: unknown): ClientError {
+  return new ClientError('E_AUTH_REFUSED', message, { cause });
+}
+
+/** Sorted by bytes, as both APIs list names. */
+function union(lists: readonly (readonly string[])[]): readonly string[] {
+  return [...new Set(lists.flat())].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+}

@@ -1,0 +1,32 @@
+// Finds out whether the cluster that a command uses also serves the other API.
+import { parseJson } from '../answers.js';
+import { EtcdSender } from '../client.js';
+import type { Attempt, EtcdClientOptions } from '../client.js';
+import { ClientError } from '../errors.js';
+import { Etcd3ApiError } from '../v3/errors.js';
+
+const unimplemented = 12;
+
+/**
+ * Whether the server reports etcd 3 or later. Asked before a v3 call, because a client with a certificate speaks gRPC,
+ * and cannot tell a server without gRPC from one that is down.
+ */
+export async function reportsV3(options: EtcdClientOptions, signal: AbortSignal): Promise<boolean> {
+  const sender = new EtcdSender({ ...options, rounds: 1 });
+  try {
+    const request = { method: 'GET', path: '/version', signal } as const;
+    const { body } = await sender.send(request, { idempotent: true });
+    const version = parseJson(body)?.['etcdserver'];
+    return typeof version === 'string' && Number.parseInt(version, 10) >= 3;
+  } finally {
+    sender.close();
+  }
+}
+
+/** Whether a call failed because the server lacks its API, or the JSON gateway of the v3 API. */
+export function isUnserved(error: unknown): boolean {
+  if (error instanceof Etcd3ApiError) return error.status === unimplemented;
+  if (!(error instanceof ClientError)) return false;
+  const attempts = (error.details['attempts'] ?? []) as readonly Attempt[];
+  return attempts.some(({ lacksApi }) => lacksApi === true);
+}

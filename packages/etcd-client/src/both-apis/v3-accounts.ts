@@ -1,0 +1,205 @@
+// The accounts of the v3 API.
+import { failures } from '@corral/etcd3';
+import type { CallOptions, EtcdClientOptions } from '../client.js';
+import { Etcd3Caller } from '../v3/caller.js';
+import { isEtcd3Failure } from '../v3/errors.js';
+import { changed, guestName, rootName, skipped, unchanged, unlessMissing } from './accounts.js';
+import type { Accounts, Change, Grant, Outcome } from './accounts.js';
+import type { PermissionChange, RolesChange } from './accounts.js';
+import { patternOf, rangeOfPattern, rangeText } from './key-patterns.js';
+import { isUnserved, reportsV3 } from './served.js';
+
+const permTypes = { read: 0, write: 1, readWrite: 2 } as const;
+
+const stateConflicts = [
+  failures.userNotFound,
+  failures.roleExists,
+  failures.roleNotFound,
+  failures.roleNotGranted,
+  failures.permissionNotGranted,
+  failures.rootUserMissing,
+];
+
+/** Enables authentication, and first gives the user root the role root if that is missing. */
+export async function enableAuth(caller: Etcd3Caller, limits: CallOptions): Promise<void> {
+  try {
+    await caller.call('authEnable', {}, limits);
+  } catch (error) {
+    if (!isEtcd3Failure(error, failures.rootRoleMissing)) throw error;
+    await caller.call('roleAdd', { name: rootName }, limits).catch((refused: unknown) => {
+      if (!isEtcd3Failure(refused, failures.roleExists)) throw refused;
+    });
+    await caller.call('userGrantRole', { user: rootName, role: rootName }, limits);
+    await caller.call('authEnable', {}, limits);
+  }
+}
+
+export class V3Accounts implements Accounts {
+  readonly api = 'v3';
+  /** The server has the v3 API, but not the JSON gateway through which this client reaches it. */
+  lacksGateway = false;
+  readonly #options: EtcdClientOptions;
+  readonly #caller: Etcd3Caller;
+  readonly #limits: { readonly signal: AbortSignal };
+
+  constructor(options: EtcdClientOptions, signal: AbortSignal) {
+    this.#options = options;
+    this.#caller = new Etcd3Caller(options);
+    this.#limits = { signal };
+  }
+
+  async isServed(): Promise<boolean> {
+    if (!(await reportsV3(this.#options, this.#limits.signal))) return false;
+    this.lacksGateway = await this.#caller
+      .call('status', {}, this.#limits)
+      .then(() => false, isUnserved);
+    return !this.lacksGateway;
+  }
+
+  async checkAccess(): Promise<void> {
+    await this.roles();
+  }
+
+  isStateConflict(error: unknown): boolean {
+    return stateConflicts.some((failure) => isEtcd3Failure(error, failure));
+  }
+
+  async apply(change: Change): Promise<Outcome> {
+    const [caller, limits] = [this.#caller, this.#limits];
+    switch (change.kind) {
+      case 'add user':
+      case 'set password': {
+        const request = { name: change.user, password: change.password };
+        // In v2, adding a user who exists changes the password.
+        const exists = (await this.users()).includes(change.user);
+        if (exists) await caller.call('userChangePassword', request, limits);
+        else if (change.kind === 'set password') return skipped(`it has no user ${change.user}`);
+        else await caller.call('userAdd', { ...request, options: { noPassword: false } }, limits);
+        return changed;
+      }
+      case 'remove user':
+        return this.#attempt(caller.call('userDelete', { name: change.user }, limits));
+      case 'grant roles':
+      case 'revoke roles':
+        return this.#changeRoles(change);
+      case 'add role':
+        return this.#attempt(caller.call('roleAdd', { name: change.role }, limits));
+      case 'remove role':
+        return this.#attempt(caller.call('roleDelete', { role: change.role }, limits));
+      case 'set permission':
+        return this.#setPermission(change);
+      case 'enable':
+        if (await this.isEnabled()) return unchanged;
+        if (!(await this.users()).includes(rootName)) return skipped('it has no user root');
+        await enableAuth(caller, limits);
+        return changed;
+      case 'disable':
+        if (!(await this.isEnabled())) return unchanged;
+        await caller.call('authDisable', {}, limits);
+        return changed;
+    }
+  }
+
+  async isEnabled(): Promise<boolean> {
+    try {
+      return (await this.#caller.call('authStatus', {}, this.#limits)).enabled;
+    } catch (error) {
+      if (!isUnserved(error)) throw error;
+    }
+    // etcd 3.4 has no such call, and tells by how it refuses a login without a name.
+    try {
+      await this.#caller.call('authenticate', {}, this.#limits);
+    } catch (error) {
+      if (isEtcd3Failure(error, failures.authNotEnabled)) return false;
+      if (!isEtcd3Failure(error, failures.authenticationFailed)) throw error;
+    }
+    return true;
+  }
+
+  async users(): Promise<readonly string[]> {
+    return (await this.#caller.call('userList', {}, this.#limits)).users;
+  }
+
+  async roles(): Promise<readonly string[]> {
+    return (await this.#caller.call('roleList', {}, this.#limits)).roles;
+  }
+
+  async rolesOf(user: string): Promise<readonly string[]> {
+    return (await this.#caller.call('userGet', { name: user }, this.#limits)).roles;
+  }
+
+  async grantsOf(role: string): Promise<readonly Grant[]> {
+    const { perm } = await this.#caller.call('roleGet', { role }, this.#limits);
+    return perm.flatMap((one) =>
+      (['read', 'write'] as const)
+        .filter((access) => allows(one.permType, access))
+        .map((access) => ({ access, text: rangeText(one), pattern: patternOf(one) })),
+    );
+  }
+
+  close(): void {
+    this.#caller.close();
+  }
+
+  async #changeRoles({ kind, user, roles }: RolesChange): Promise<Outcome> {
+    const [caller, limits] = [this.#caller, this.#limits];
+    const isGrant = kind === 'grant roles';
+    const held = await unlessMissing(this, this.rolesOf(user));
+    if (held === undefined) return isGrant ? skipped(`it has no user ${user}`) : unchanged;
+    let outcome = unchanged;
+    for (const role of roles.filter((one) => held.includes(one) !== isGrant)) {
+      // v2 has the role root from the start.
+      if (isGrant && role === rootName) await this.apply({ kind: 'add role', role });
+      const attempt = await this.#attempt(
+        isGrant
+          ? caller.call('userGrantRole', { user, role }, limits)
+          : caller.call('userRevokeRole', { name: user, role }, limits),
+      );
+      if (attempt.changed) outcome = { ...outcome, changed: true };
+      else if (isGrant) outcome = { ...outcome, skipped: `it has no role ${role}` };
+    }
+    return outcome;
+  }
+
+  async #setPermission({ role, pattern, ...wanted }: PermissionChange): Promise<Outcome> {
+    const [caller, limits] = [this.#caller, this.#limits];
+    // v3 grants nothing to requests without credentials.
+    if (role === guestName || pattern === undefined) return unchanged;
+    const found = await unlessMissing(this, caller.call('roleGet', { role }, limits));
+    const isGrant = wanted.read === true || wanted.write === true;
+    if (found === undefined) return isGrant ? skipped(`it has no role ${role}`) : unchanged;
+    // "app/" and "/app/" have the same pattern, and revoking it has to close both.
+    const held = found.perm.filter((one) => patternOf(one) === pattern);
+    const ranges = held.length > 0 ? held : [{ ...rangeOfPattern(pattern), permType: undefined }];
+    let outcome = unchanged;
+    for (const { key, rangeEnd, permType: before } of ranges) {
+      const permType = permTypeOf(
+        wanted.read ?? allows(before, 'read'),
+        wanted.write ?? allows(before, 'write'),
+      );
+      if (permType === before) continue;
+      await (permType === undefined
+        ? caller.call('roleRevokePermission', { role, key, rangeEnd }, limits)
+        : caller.call(
+            'roleGrantPermission',
+            { name: role, perm: { permType, key, rangeEnd } },
+            limits,
+          ));
+      outcome = changed;
+    }
+    return outcome;
+  }
+
+  async #attempt(request: Promise<object>): Promise<Outcome> {
+    return (await unlessMissing(this, request)) === undefined ? unchanged : changed;
+  }
+}
+
+export function allows(permType: number | undefined, access: Grant['access']): boolean {
+  return permType === permTypes.readWrite || permType === permTypes[access];
+}
+
+function permTypeOf(read: boolean, write: boolean): number | undefined {
+  if (read) return write ? permTypes.readWrite : permTypes.read;
+  return write ? permTypes.write : undefined;
+}

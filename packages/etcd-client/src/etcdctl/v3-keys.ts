@@ -1,0 +1,59 @@
+// The v3 side of `get` and `watch`, which look at the keys of both APIs while ETCDCTL_API is unset.
+import { isUnserved, reportsV3 } from '../both-apis/served.js';
+import { bytesOf } from '../command-line/bytes.js';
+import { errorText } from '../command-line/error-text.js';
+import { displayOf } from '../etcdctl3/display.js';
+import { watchAnswer } from '../etcdctl3/watch.js';
+import { Etcd3Caller } from '../v3/caller.js';
+import { watchResponses } from '../v3/watch.js';
+import { EtcdctlExit, otherApiOptions } from './context.js';
+import type { CommandContext } from './context.js';
+
+/** Prints the key in the format of v3; false when that API does not have it. Rejects when that is unknown. */
+export async function printFromV3(context: CommandContext, key: string): Promise<boolean> {
+  const { signal, stdout } = context;
+  const { print, pair } = displayOf('simple', false, stdout);
+  try {
+    const found = await withV3(context, signal, async (caller) => {
+      return (await caller.call('range', { key: bytesOf(key) }, { signal })).kvs[0];
+    });
+    if (found !== undefined) print(pair(found));
+    return found !== undefined;
+  } catch (error) {
+    throw new EtcdctlExit(4, `Error:  v3 API: ${errorText(error)}\n`);
+  }
+}
+
+/** Prints changes in the format of v3 until `signal` aborts. Resolves at once when the server lacks that API. */
+export async function watchV3(
+  context: CommandContext,
+  key: string,
+  signal: AbortSignal,
+  onBegin: () => void,
+): Promise<void> {
+  const display = displayOf('simple', false, context.stdout);
+  await withV3(context, signal, async (caller) => {
+    for await (const response of watchResponses(caller, { key: bytesOf(key) }, signal, onBegin)) {
+      display.show(watchAnswer(response, display));
+    }
+  });
+}
+
+/** Undefined when the server lacks the v3 API. */
+async function withV3<T>(
+  context: CommandContext,
+  signal: AbortSignal,
+  use: (caller: Etcd3Caller) => Promise<T>,
+): Promise<T | undefined> {
+  const options = otherApiOptions(context);
+  if (!(await reportsV3(options, signal))) return undefined;
+  const caller = new Etcd3Caller(options);
+  try {
+    return await use(caller);
+  } catch (error) {
+    if (isUnserved(error)) return undefined;
+    throw error;
+  } finally {
+    caller.close();
+  }
+}

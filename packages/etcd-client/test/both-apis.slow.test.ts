@@ -1,0 +1,287 @@
+// The etcdctl program while ETCDCTL_API is unset: users, roles, `auth`, `get` and `watch` on servers with both APIs, and
+// on servers with one.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer, request as forward } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { TestContext } from 'vitest';
+import { installed, ourEtcd, ourNewerEtcd, realEtcd, startServer } from './support/servers.js';
+
+type Ran = { code: number | null; stdout: string; stderr: string };
+type Variables = Readonly<Record<string, string>>;
+
+/** A line may begin with variables, and `<` begins its standard input. */
+class Shell {
+  readonly url: string;
+  readonly #context: TestContext;
+
+  constructor(url: string, context: TestContext) {
+    this.url = url;
+    this.#context = context;
+  }
+
+  start(line: string): { readonly ran: Ran; readonly exited: Promise<Ran> } {
+    const [command = '', input = ''] = line.split(' <');
+    const words = command.split(' ');
+    const first = words.findIndex((word) => !/^[A-Z_]+=/.test(word));
+    const variables = words.slice(0, first).map((word) => word.split('='));
+    const env = { ETCDCTL_ENDPOINTS: this.url, ...(Object.fromEntries(variables) as Variables) };
+    const program = join(import.meta.dirname, '../bin/etcdctl.js');
+    const child = spawn(process.execPath, [program, ...words.slice(first)], { env });
+    this.#context.onTestFinished(() => void child.kill('SIGKILL'));
+    const ran: Ran = { code: null, stdout: '', stderr: '' };
+    child.stdout.on('data', (chunk) => (ran.stdout += String(chunk)));
+    child.stderr.on('data', (chunk) => (ran.stderr += String(chunk)));
+    child.stdin.on('error', () => undefined).end(input);
+    const exited = once(child, 'close').then(() => Object.assign(ran, { code: child.exitCode }));
+    return { ran, exited };
+  }
+
+  run(line: string): Promise<Ran> {
+    return this.start(line).exited;
+  }
+
+  /** Each line has to succeed without a warning. Resolves with the output of the last. */
+  async ok(...lines: readonly string[]): Promise<string> {
+    let output = '';
+    for (const line of lines) {
+      const { code, stdout, stderr } = await this.run(line);
+      expect([code, stderr], line).toEqual([0, '']);
+      output = stdout;
+    }
+    return output;
+  }
+}
+
+async function shellOn(program: string, context: TestContext, ...flags: string[]): Promise<Shell> {
+  const cheap = program === ourEtcd ? [] : ['--bcrypt-cost=4'];
+  const server = await startServer(program, undefined, [...cheap, ...flags]);
+  context.onTestFinished(() => server.stop());
+  return new Shell(server.clientUrl, context);
+}
+
+const [v2, v3] = ['ETCDCTL_API=2', 'ETCDCTL_API=3'];
+const matching = (pattern: RegExp): string => expect.stringMatching(pattern) as string;
+const withBoth = [ourEtcd, ...(installed(realEtcd) ? [realEtcd] : [])];
+
+describe.concurrent.for(withBoth)('on %s with both APIs', (program) => {
+  it('a v2 script protects the keys of both', async (context) => {
+    const shell = await shellOn(program, context);
+    await shell.ok('user add root:pw', 'user add bob <secret\n', 'role add app');
+    await shell.ok('role grant app --path /app/* --read', 'role grant app --path /app/* --write');
+    await shell.ok('user grant bob --roles app');
+
+    expect(await shell.run('auth enable')).toEqual({
+      code: 0,
+      stdout: 'Authentication Enabled\n',
+      stderr: matching(
+        /^Warning: these v2 keys stay open through the role guest: \/\* \(read, write\)/,
+      ),
+    });
+    await shell.ok('-u bob:secret put /app/a 1', '--user bob:secret set /app/b 2');
+    expect(await shell.ok('ETCDCTL_USER=bob:secret get /app/a')).toBe('/app/a\n1\n');
+    expect(await shell.run('get /app/a')).toMatchObject({
+      code: 4,
+      stderr: matching(/v3 API: .*user name is empty/),
+    });
+
+    await shell.ok('--user root:pw role revoke app --path /app/* --write');
+    expect((await shell.run('-u bob:secret put /app/a 2')).stderr).toContain('permission denied');
+    await shell.ok('-u root:pw user passwd bob <other\n', `${v3} --user bob:other get /app/a`);
+    await shell.ok('ETCDCTL_USERNAME=root:pw user delete bob', '-u root:pw auth disable');
+    expect(await shell.ok(`${v2} user list`)).toBe('root\n');
+    expect(await shell.ok('get /app/a')).toBe('/app/a\n1\n');
+    expect(await shell.run('auth disable')).toEqual({
+      code: 1,
+      stdout: '',
+      stderr: 'auth: already disabled\n',
+    });
+  });
+
+  it('auth enable names the API that has no user root, and can be completed', async (context) => {
+    const shell = await shellOn(program, context);
+    expect(await shell.run('auth enable')).toMatchObject({
+      code: 1,
+      stderr: matching(/^auth: No root user/),
+    });
+    await shell.ok(`${v3} user add root:pw`);
+
+    expect(await shell.run('auth enable')).toEqual({
+      code: 0,
+      stdout: 'Authentication Enabled\n',
+      stderr: matching(/^Warning: all keys of the v2 API stay open: it has no user root/),
+    });
+    await shell.ok(`${v2} user add root:pw`);
+    expect((await shell.run('--user root:pw auth enable')).stderr).toContain('the role guest');
+    expect((await shell.run(`${v2} user list`)).stderr).toBe('Insufficient credentials\n');
+  });
+});
+
+describe.concurrent('on a server with both APIs', () => {
+  it('permissions of v3 reach v2 as far as it can express them', async (context) => {
+    const shell = await shellOn(ourEtcd, context);
+    await shell.ok('role add app', 'role grant-permission app readwrite app/ --prefix');
+    await shell.ok('role grant-permission app read app/ --prefix');
+
+    expect(await shell.run('role grant-permission app write a c')).toEqual({
+      code: 0,
+      stdout: 'Role app updated\n',
+      stderr: 'Warning: not applied to the v2 API: its permissions cover one key or one prefix\n',
+    });
+    expect(await shell.ok('role get app')).toBe(
+      'Role: app\nKV Read:\n\t/app/*\nKV Write:\n\t[a, c) (v3 only)\n',
+    );
+    await shell.ok('role revoke app --path /app/* --read', 'role revoke-permission app a c');
+    expect(await shell.ok(`${v3} role get app`)).toBe('Role app\nKV Read:\nKV Write:\n');
+    expect((await shell.run('role revoke-permission app a')).stderr).toContain('is not granted');
+  });
+
+  it('a deleted role is taken from its users, and guests get nothing from v3', async (context) => {
+    const shell = await shellOn(ourEtcd, context);
+    await shell.ok('user add bob:pw', 'role add guest', 'user grant-role bob guest');
+
+    expect((await shell.run('role grant-permission guest read a')).stderr).toContain('not applied');
+    expect(await shell.ok(`${v2} role get guest`)).toBe('Role: guest\nKV Read:\nKV Write:\n');
+    await shell.ok('role delete guest', 'role add guest');
+    expect(await shell.ok('user get bob')).toBe('User: bob\nRoles: \n');
+    expect(await shell.run('role add guest')).toEqual({
+      code: 1,
+      stdout: '',
+      stderr: 'Role guest already exists\n',
+    });
+  });
+
+  it('accounts of one API are listed, changed there, and named in a warning', async (context) => {
+    const shell = await shellOn(ourEtcd, context);
+    await shell.ok(`${v2} user add old:pw`, `${v3} user add new:pw`, 'role add app');
+
+    expect(await shell.ok('user list')).toBe('new\nold\n');
+    expect(await shell.run('user grant-role old app')).toEqual({
+      code: 0,
+      stdout: 'Role app is granted to user old\n',
+      stderr: 'Warning: not applied to the v3 API: it has no user old\n',
+    });
+    expect(await shell.ok('--user x:y user get old')).toBe('User: old\nRoles: app\n');
+    expect((await shell.run('user add cert --no-password')).stderr).toContain('need a password');
+    expect(await shell.run('user passwd none --interactive=false <pw\n')).toMatchObject({
+      code: 1,
+    });
+    expect(await shell.ok('user remove new', 'user list')).toBe('cert\nold\n');
+  });
+
+  it('nothing changes when one API refuses the user', async (context) => {
+    const shell = await shellOn(ourEtcd, context);
+    await shell.ok(`${v2} user add root:two`, `${v2} auth enable`);
+
+    expect(await shell.run('user add bob --new-user-password pw')).toEqual({
+      code: 1,
+      stdout: '',
+      stderr:
+        'Error: v2 API: Insufficient credentials\n' +
+        'Nothing was changed. To change only the v3 API, set ETCDCTL_API=3.\n',
+    });
+    expect(await shell.ok(`${v3} user list`)).toBe('');
+    expect((await shell.run('auth status')).stderr).toContain('enabled in the v2 API');
+  });
+
+  it('a change that fails halfway says so, and a retry completes it', async (context) => {
+    const shell = await shellOn(ourEtcd, context);
+    const faulty = createServer((request, response) => {
+      const { url: path = '', method, headers } = request;
+      if (path === '/v3/auth/role/add') request.socket.destroy();
+      else {
+        const onward = forward(shell.url + path, { method, headers }, (got) => {
+          got.pipe(response.writeHead(got.statusCode ?? 500, got.headers));
+        });
+        request.pipe(onward);
+      }
+    }).listen(0, '127.0.0.1');
+    context.onTestFinished(() => void faulty.close());
+    await once(faulty, 'listening');
+    const { port } = faulty.address() as AddressInfo;
+
+    expect(await shell.run(`--no-sync --endpoints 127.0.0.1:${port} role add app`)).toEqual({
+      code: 1,
+      stdout: '',
+      stderr: matching(
+        /^v3 API: .*\nThe v2 API has the change\. Retry the command to complete it\.\n$/,
+      ),
+    });
+    expect(await shell.ok('role add app')).toBe('Role app created\n');
+    expect(await shell.ok(`${v3} role list`)).toBe('app\n');
+  });
+
+  it('watch goes on in the API that allows it', async (context) => {
+    const shell = await shellOn(ourEtcd, context);
+    await shell.ok(
+      'user add root:pw',
+      'user add bob:pw',
+      'role add app',
+      'user grant-role bob app',
+    );
+    await shell.ok(`${v3} role grant-permission app read k`);
+    await shell.run('auth enable');
+    const [guest, bob] = [shell.start('watch k').ran, shell.start('-u bob:pw watch k').ran];
+
+    await expect
+      .poll(() => guest.stderr)
+      .toMatch(/^Warning: not watching the v3 API: .*user name is empty\n$/);
+    await expect.poll(async () => (await shell.ok('set k 2'), guest.code)).toBe(0);
+    await expect.poll(() => bob.stderr).toMatch(/^Warning: not watching the v2 API: 110/);
+    await shell.ok('-u root:pw put k 3');
+    await expect.poll(() => bob.stdout).toBe('PUT\nk\n3\n');
+    expect(guest.stdout).toBe('2\n');
+    expect(await shell.ok('-u bob:pw get k')).toBe('k\n3\n');
+    expect((await shell.run('-u bob:wrong watch k')).code).toBe(4);
+  });
+});
+
+describe.concurrent('on a server with one API', () => {
+  it('without v3, a v2 script prints what it always did', async (context) => {
+    const shell = await shellOn(ourEtcd, context, '--enable-v3=false');
+    await shell.ok('user add root:pw', 'role add app', 'role grant app --path /a --read');
+    const watch = shell.start('watch /a').ran;
+
+    await expect.poll(async () => (await shell.ok('set /a 1'), watch.code)).toBe(0);
+    expect(watch).toEqual({ code: 0, stdout: '1\n', stderr: '' });
+    expect((await shell.run('get /none')).stderr).toContain('Key not found');
+    expect((await shell.run('auth enable')).stderr).toMatch(
+      /^Warning: these v2 keys[^\n]*\n {2}etcdctl .*\n$/,
+    );
+    expect(await shell.ok('-u root:pw role list')).toBe('app\nguest\nroot\n');
+  });
+
+  const withoutV2 = withBoth.map((one) => (one === ourEtcd ? ourNewerEtcd : one));
+  it.for(withoutV2)(
+    '%s without v2 asks once for a password, and has no open keys',
+    async (program, context) => {
+      const shell = await shellOn(
+        program,
+        context,
+        ...(program === realEtcd ? ['--enable-v2=false'] : []),
+      );
+      await shell.ok(
+        'user add root:pw',
+        'role add app',
+        'role grant-permission app read a c',
+        'auth enable',
+      );
+
+      expect(await shell.ok('-u root user list <pw\n')).toBe('Password: \nroot\n');
+      expect((await shell.run('get a')).stderr).toContain('user name is empty');
+    },
+  );
+
+  it.runIf(withBoth.includes(realEtcd))(
+    'auth enable warns when it cannot reach v3',
+    async (context) => {
+      const shell = await shellOn(realEtcd, context, '--enable-grpc-gateway=false');
+      await shell.ok('user add root:pw');
+
+      expect((await shell.run('get /none')).stderr).toContain('Key not found');
+      expect((await shell.run('auth enable')).stderr).toContain('v3 keys may stay open');
+    },
+  );
+});

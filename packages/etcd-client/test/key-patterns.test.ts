@@ -1,0 +1,23 @@
+// The keys of a permission, translated between the APIs.
+import { expect, it } from 'vitest';
+import { patternOf, rangeOfPattern } from '../src/both-apis/key-patterns.js';
+
+it.each([
+  ['/a', '', '/a'],
+  ['a', '', '/a'],
+  ['app/', 'app0', '/app/*'],
+  ['/app', '/apq', '/app*'],
+  ['\0', '\0', '/*'],
+  ['\u00c3\u00a4', '', '/ä'],
+  // v2 would read the star as a wildcard.
+  ['a*', '', undefined],
+  ['a', 'c', undefined],
+  ['a', '\0', undefined],
+  ['\u00ff', '', undefined],
+])('the v3 range %j to %j is the v2 pattern %j', (key, rangeEnd, pattern) => {
+  expect(patternOf({ key, rangeEnd })).toBe(pattern);
+});
+
+it.each(['/a', '/app/*', '/app*', '/*', '/ä*', '/a*b'])('%s survives a round trip', (pattern) => {
+  expect(patternOf(rangeOfPattern(pattern))).toBe(pattern);
+});
