@@ -1,5 +1,6 @@
 // Authentication on the cluster of a bare `corral up`, through `corral etcdctl` and through the printed addresses. The
 // tests of this file are one story, in order.
+import { apiOf } from '@corral/etcd-client/which-api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DefaultCluster } from '../support/default-cluster.js';
 import type { Ran, RunOptions } from '../support/default-cluster.js';
@@ -10,8 +11,14 @@ beforeAll(async () => {
 });
 afterAll(() => cluster[Symbol.asyncDispose]());
 
-const etcdctl = (line: string, options?: RunOptions): Promise<Ran> =>
-  cluster.run(['corral', 'etcdctl', ...line.split(' ')], options);
+/** With longer timeouts: on a busy machine, hashing a password takes longer than etcdctl waits. */
+function etcdctl(line: string, options?: RunOptions): Promise<Ran> {
+  const words = line.split(' ');
+  const isV2 = apiOf(words, options?.variables?.['ETCDCTL_API']) === '2';
+  const limits = isV2 ? ['--timeout=60s', '--total-timeout=60s'] : ['--command-timeout=60s'];
+  return cluster.run(['corral', 'etcdctl', ...limits, ...words], options);
+}
+
 const onV3 = { variables: { ETCDCTL_API: '3' } };
 const printed = (stdout: string): Ran => ({ code: 0, stdout, stderr: '' });
 

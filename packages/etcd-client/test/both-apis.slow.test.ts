@@ -7,6 +7,8 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { TestContext } from 'vitest';
+import { apiOf } from '../src/etcdctl/which-api.js';
+import { patient } from './support/etcdctl.js';
 import { installed, ourEtcd, ourNewerEtcd, realEtcd, startServer } from './support/servers.js';
 
 type Ran = { code: number | null; stdout: string; stderr: string };
@@ -15,6 +17,8 @@ type Variables = Readonly<Record<string, string>>;
 /** A line may begin with variables, and `<` begins its standard input. */
 class Shell {
   readonly url: string;
+  /** Flags of v2 would keep a command from falling back to v3. */
+  hasV2 = true;
   readonly #context: TestContext;
 
   constructor(url: string, context: TestContext) {
@@ -27,9 +31,17 @@ class Shell {
     const words = command.split(' ');
     const first = words.findIndex((word) => !/^[A-Z_]+=/.test(word));
     const variables = words.slice(0, first).map((word) => word.split('='));
-    const env = { ETCDCTL_ENDPOINTS: this.url, ...(Object.fromEntries(variables) as Variables) };
+    const env = {
+      ETCDCTL_ENDPOINTS: this.url,
+      ...patient,
+      ...(Object.fromEntries(variables) as Variables),
+    };
     const program = join(import.meta.dirname, '../bin/etcdctl.js');
-    const child = spawn(process.execPath, [program, ...words.slice(first)], { env });
+    const given = words.slice(first);
+    const isV2 = this.hasV2 && apiOf(given, (env as Variables)['ETCDCTL_API']) === '2';
+    // Hashing a password on a busy machine takes longer than the 2 s that v2 waits.
+    const limits = isV2 ? ['--timeout=60s', '--total-timeout=60s'] : [];
+    const child = spawn(process.execPath, [program, ...limits, ...given], { env });
     this.#context.onTestFinished(() => void child.kill('SIGKILL'));
     const ran: Ran = { code: null, stdout: '', stderr: '' };
     child.stdout.on('data', (chunk) => (ran.stdout += String(chunk)));
@@ -205,9 +217,7 @@ describe.concurrent('on a server with both APIs', () => {
     expect(await shell.run(`--no-sync --endpoints 127.0.0.1:${port} role add app`)).toEqual({
       code: 1,
       stdout: '',
-      stderr: matching(
-        /^v3 API: .*\nThe v2 API has the change\. Retry the command to complete it\.\n$/,
-      ),
+      stderr: matching(/^v3 API: .*\nThe v2 API has the change\. Fix the cause and retry.*\n$/),
     });
     expect(await shell.ok('role add app')).toBe('Role app created\n');
     expect(await shell.ok(`${v3} role list`)).toBe('app\n');
@@ -225,13 +235,13 @@ describe.concurrent('on a server with both APIs', () => {
     await shell.run('auth enable');
     const [guest, bob] = [shell.start('watch k').ran, shell.start('-u bob:pw watch k').ran];
 
-    await expect
+    await context.expect
       .poll(() => guest.stderr)
       .toMatch(/^Warning: not watching the v3 API: .*user name is empty\n$/);
-    await expect.poll(async () => (await shell.ok('set k 2'), guest.code)).toBe(0);
-    await expect.poll(() => bob.stderr).toMatch(/^Warning: not watching the v2 API: 110/);
+    await context.expect.poll(async () => (await shell.ok('set k 2'), guest.code)).toBe(0);
+    await context.expect.poll(() => bob.stderr).toMatch(/^Warning: not watching the v2 API: 110/);
     await shell.ok('-u root:pw put k 3');
-    await expect.poll(() => bob.stdout).toBe('PUT\nk\n3\n');
+    await context.expect.poll(() => bob.stdout).toBe('PUT\nk\n3\n');
     expect(guest.stdout).toBe('2\n');
     expect(await shell.ok('-u bob:pw get k')).toBe('k\n3\n');
     expect((await shell.run('-u bob:wrong watch k')).code).toBe(4);
@@ -244,7 +254,7 @@ describe.concurrent('on a server with one API', () => {
     await shell.ok('user add root:pw', 'role add app', 'role grant app --path /a --read');
     const watch = shell.start('watch /a').ran;
 
-    await expect.poll(async () => (await shell.ok('set /a 1'), watch.code)).toBe(0);
+    await context.expect.poll(async () => (await shell.ok('set /a 1'), watch.code)).toBe(0);
     expect(watch).toEqual({ code: 0, stdout: '1\n', stderr: '' });
     expect((await shell.run('get /none')).stderr).toContain('Key not found');
     expect((await shell.run('auth enable')).stderr).toMatch(
@@ -262,6 +272,7 @@ describe.concurrent('on a server with one API', () => {
         context,
         ...(program === realEtcd ? ['--enable-v2=false'] : []),
       );
+      shell.hasV2 = false;
       await shell.ok(
         'user add root:pw',
         'role add app',

@@ -6,7 +6,7 @@ import { errorText } from '../command-line/error-text.js';
 import type { Io } from '../command-line/io.js';
 import { ClientError } from '../errors.js';
 import type { Accounts, Change, Grant, Outcome } from './accounts.js';
-import { guestWarning, openWarning } from './open-keys.js';
+import { gatewayWarning, guestWarning, openWarning } from './open-keys.js';
 import { V2Accounts } from './v2-accounts.js';
 import { V3Accounts } from './v3-accounts.js';
 
@@ -47,20 +47,27 @@ export class BothAccounts implements Disposable {
       result = await request();
     } catch (error) {
       if (!hasOther || !own.isStateConflict(error)) throw error;
+      // v2 refuses a request as a whole when one of its parts is redundant, and scripts know it that way.
+      if (own === this.#v2 && (await this.#v2.hasPartOf(change))) throw error;
       conflict = { error };
     }
     const outcomes = new Map<Accounts, Outcome>();
     if (hasOther) outcomes.set(other, await this.#applyToOther(change, conflict === undefined));
-    if (conflict !== undefined && outcomes.get(other)?.changed === true) {
+    if (conflict !== undefined) {
+      if (outcomes.get(other)?.changed !== true) throw conflict.error;
       outcomes.set(own, await own.apply(change));
-      conflict = undefined;
     }
-    if (change.kind === 'enable')
-      this.#warnOfOpenKeys(outcomes, conflict === undefined ? guest : []);
-    if (conflict !== undefined) throw conflict.error;
-    for (const [{ api }, { skipped }] of change.kind === 'enable' ? [] : outcomes) {
-      if (skipped !== undefined) this.#warn(`not applied to the ${api} API: ${skipped}`);
+    for (const [{ api }, { skipped }] of outcomes) {
+      if (skipped === undefined) continue;
+      this.#warn(
+        change.kind === 'enable'
+          ? openWarning(api, skipped)
+          : `not applied to the ${api} API: ${skipped}`,
+      );
     }
+    if (change.kind === 'enable' && this.#v3.lacksGateway) this.#warn(gatewayWarning);
+    const isV2Skipped = outcomes.get(this.#v2)?.skipped !== undefined;
+    if (guest.length > 0 && !isV2Skipped) this.#warn(guestWarning(guest));
     return result;
   }
 
@@ -123,20 +130,9 @@ export class BothAccounts implements Disposable {
       const advice =
         change.kind === 'add user'
           ? `To complete it: ETCDCTL_API=${other.api.slice(1)} etcdctl user add ${change.user}`
-          : 'Retry the command to complete it.';
+          : 'Fix the cause and retry the command to complete it.';
       throw failure(`${other.api} API: ${errorText(error)}\n${state} ${advice}`, error);
     }
-  }
-
-  #warnOfOpenKeys(outcomes: ReadonlyMap<Accounts, Outcome>, guest: readonly Grant[]): void {
-    for (const [{ api }, { skipped }] of outcomes) {
-      if (skipped !== undefined) this.#warn(openWarning(api, skipped));
-    }
-    if (this.#v3.lacksGateway) {
-      this.#warn('v3 keys may stay open: the server has no JSON gateway to reach that API by');
-    }
-    const isV2Enabled = outcomes.get(this.#v2)?.skipped === undefined;
-    if (isV2Enabled && guest.length > 0) this.#warn(guestWarning(guest));
   }
 
   /** What the own API and the other have. Rejects as the own does when it refuses, or when neither has the item. */

@@ -2,6 +2,9 @@
 import { shellWord } from '@corral/kit';
 import type { Accounts, Grant } from './accounts.js';
 
+export const gatewayWarning =
+  'v3 keys may stay open: the JSON gateway of the server is off, so that API was not changed';
+
 /** Authentication could not be enabled in this API. */
 export function openWarning(api: Accounts['api'], why: string): string {
   const add = `ETCDCTL_API=${api.slice(1)} etcdctl`;

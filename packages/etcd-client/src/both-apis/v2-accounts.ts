@@ -100,6 +100,21 @@ export class V2Accounts implements Accounts {
     );
   }
 
+  /** Whether some of the roles or kinds of access in a change are granted, and others are not. */
+  async hasPartOf(change: Change): Promise<boolean> {
+    let held: readonly boolean[] = [];
+    if ('roles' in change) {
+      const roles = (await unlessMissing(this, this.rolesOf(change.user))) ?? [];
+      held = change.roles.map((role) => roles.includes(role));
+    } else if (change.kind === 'set permission' && change.read === change.write) {
+      const grants = (await unlessMissing(this, this.grantsOf(change.role))) ?? [];
+      held = accesses.map((access) =>
+        grants.some((one) => one.access === access && one.pattern === change.pattern),
+      );
+    }
+    return held.includes(true) && held.includes(false);
+  }
+
   /** What requests without credentials may do once authentication is enabled. */
   async guestGrants(): Promise<readonly Grant[]> {
     const grants = await unlessMissing(this, this.grantsOf(guestName));

@@ -69,6 +69,8 @@ export class V3Accounts implements Accounts {
     switch (change.kind) {
       case 'add user':
       case 'set password': {
+        // v2 has refused it, and v3 would accept it.
+        if (change.password === '') return unchanged;
         const request = { name: change.user, password: change.password };
         // In v2, adding a user who exists changes the password.
         const exists = (await this.users()).includes(change.user);
@@ -148,7 +150,8 @@ export class V3Accounts implements Accounts {
     if (held === undefined) return isGrant ? skipped(`it has no user ${user}`) : unchanged;
     let outcome = unchanged;
     for (const role of roles.filter((one) => held.includes(one) !== isGrant)) {
-      // v2 has the role root from the start.
+      // In v2 the user root keeps the role root, and that role exists from the start.
+      if (!isGrant && user === rootName && role === rootName) continue;
       if (isGrant && role === rootName) await this.apply({ kind: 'add role', role });
       const attempt = await this.#attempt(
         isGrant

@@ -119,7 +119,9 @@ export class Etcd3Caller {
     const [path = ''] = rpc.gatewayPaths;
     const body = writeJson(rpc.request, request);
     const token = await this.#login?.token(signal);
-    const headers = { 'Grpc-Metadata-hasleader': 'true', ...authorization(token) };
+    // A snapshot is needed most when there is no leader.
+    const leader = name === 'snapshot' ? {} : { 'Grpc-Metadata-hasleader': 'true' };
+    const headers = { ...leader, ...authorization(token) };
     const opened = await this.#connections.open(endpoint, { ...post, path, body, headers, signal });
     if (!opened.ok) throw noAnswer(endpoint, path, opened.failure.error);
     const { response, done, endedBy } = opened;

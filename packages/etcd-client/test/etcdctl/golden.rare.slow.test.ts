@@ -6,8 +6,9 @@
 //   UPDATE_GOLDENS=1 npx vitest run packages/etcd-client/test/etcdctl/golden      records anew; review it
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ours, real } from '../support/etcdctl.js';
+import { isDeepStrictEqual } from 'node:util';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { ours, oursOnBoth, real } from '../support/etcdctl.js';
 import type { Ran } from '../support/etcdctl.js';
 import { readGoldens, writeGoldens } from '../support/golden-file.js';
 import type { Golden } from '../support/golden-file.js';
@@ -148,6 +149,22 @@ describe.each(readdirSync(folder))('%s', (file) => {
 
   afterAll(() => {
     if (recordedAnew.length > 0) writeGoldens(join(folder, file), recordedAnew);
+  });
+});
+
+describe('auth.txt while ETCDCTL_API is unset', () => {
+  it.each([ourEtcd, ...(etcdFound ? [realEtcd] : [])])('works as before on %s', async (program) => {
+    const server = await startServer(program);
+    onTestFinished(() => server.stop());
+    const differing: string[] = [];
+
+    for (const { line, recorded, ours: own } of readGoldens(join(folder, 'auth.txt'))) {
+      const answer = await runLine(oursOnBoth, line, server, undefined);
+      if (!isDeepStrictEqual(answer, own?.answer ?? recorded)) differing.push(line);
+    }
+
+    // v2 has that role from the start, and v3 gets it.
+    expect(differing).toEqual(['role add root']);
   });
 });
 

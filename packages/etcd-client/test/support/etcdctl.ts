@@ -30,6 +30,11 @@ export type Runner = (words: readonly string[], options?: RunOptions) => Promise
 
 /** That of the v2 API. */
 export const ours = runnerOf(runEtcdctl);
+/** The same while ETCDCTL_API is unset, without the warnings about the other API. */
+export const oursOnBoth: Runner = async (words, options) => {
+  const ran = await runnerOf((all, io) => runEtcdctl(all, { ...io, isFree: true }))(words, options);
+  return { ...ran, stderr: ran.stderr.replace(/^Warning: .*\n( {2}.*\n)*/gm, '') };
+};
 export const real = realRunner('2');
 /** Those of the v3 API. */
 export const ours3 = runnerOf(runEtcdctl3);
