@@ -1,15 +1,13 @@
 // Sends the requests of a script to one member, and writes down what it answers. What differs between any two members
-// is masked: ids, terms, sizes and times.
+// is masked: ids, terms, sizes and times, and the other members with which its cluster began.
 import { connect } from 'node:http2';
 import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
 import type { RpcName } from '@corral/etcd3';
 import { rpcs } from '@corral/etcd3';
-import { exchange, open } from '../support/exchange.js';
-import { CallFailure, V3Client } from '../support/v3-client.js';
-import type { V3Stream } from '../support/v3-client.js';
+import { CallFailure, V3Client, exchange, open } from '@corral/etcd-client/testing';
+import type { V3Stream } from '@corral/etcd-client/testing';
 import { readMessage, writeMessage } from './message-text.js';
 
-export type Address = { readonly url: string; readonly peerUrl: string };
 type Stream = { readonly name: RpcName; readonly stream: V3Stream<object, object> };
 
 const headerNames = [
@@ -27,19 +25,22 @@ const answerMs = 5_000;
 export const noAnswer = `nothing within ${answerMs} ms`;
 
 export class Player implements Disposable {
-  readonly #address: Address;
+  readonly #url: string;
   readonly #session: ClientHttp2Session;
   readonly #client: V3Client;
   readonly #streams = new Map<string, Stream>();
   readonly #tokens = new Map<string, string>();
   #memberId = '';
   #clusterId = '';
+  /** As the member advertises itself. */
+  #self = { name: '', peerUrl: '', clientUrl: '' };
+  #otherIds: readonly bigint[] = [];
   /** The member that was added last. */
   #addedId = '$ADDED';
 
-  constructor(address: Address) {
-    this.#address = address;
-    this.#session = connect(address.url);
+  constructor(url: string) {
+    this.#url = url;
+    this.#session = connect(url);
     this.#client = new V3Client(this.#session);
   }
 
@@ -53,7 +54,7 @@ export class Player implements Disposable {
     const text = asked
       .replaceAll('$MEMBER', this.#memberId)
       .replaceAll('$ADDED', this.#addedId)
-      .replaceAll('$PEER', this.#address.peerUrl)
+      .replaceAll('$PEER', this.#self.peerUrl)
       .replace(/\$LONG\((\d+)\)/g, (_, length: string) => 'x'.repeat(Number(length)))
       .replace(/\$REPEAT\((\d+)\)(\{.*?\}(?=\]))/g, (_, count: string, one: string) =>
         Array(Number(count)).fill(one).join(', '),
@@ -63,7 +64,11 @@ export class Player implements Disposable {
   }
 
   async #meet(): Promise<void> {
-    const { header } = await this.#client.call('memberList', {});
+    const { header, members } = await this.#client.call('memberList', {});
+    const self = members.find(({ id }) => id === header?.memberId);
+    const { name = '', peerUrls = [], clientUrls = [] } = self ?? {};
+    this.#self = { name, peerUrl: peerUrls[0] ?? '', clientUrl: clientUrls[0] ?? '' };
+    this.#otherIds = members.filter((one) => one !== self).map(({ id }) => id);
     this.#memberId = String(header?.memberId);
     this.#clusterId = String(header?.clusterId);
   }
@@ -152,7 +157,7 @@ export class Player implements Disposable {
     const [, path = '', body = ''] = /^(\S+) ?(.*)$/.exec(rest) ?? [];
     const headers = token === undefined ? {} : { authorization: token };
     const asked = { method, path, headers, ...(method === 'GET' ? {} : { body }) };
-    const answer = await exchange(this.#address.url, asked);
+    const answer = await exchange(this.#url, asked);
     const told = headerNames.flatMap((name) => {
       const value = answer.headers[name];
       // The length tells how long the ids are.
@@ -164,7 +169,7 @@ export class Player implements Disposable {
   /** The first answers of a stream in JSON, which the client ends then. */
   async #lines(rest: string): Promise<string> {
     const [, count = '', path = '', body = ''] = /^(\d+) (\S+) ?(.*)$/.exec(rest) ?? [];
-    const response = await open(this.#address.url, { method: 'POST', path, body });
+    const response = await open(this.#url, { method: 'POST', path, body });
     let text = '';
     for await (const chunk of response) {
       text += String(chunk);
@@ -176,7 +181,7 @@ export class Player implements Disposable {
 
   /** Those of these names that there are. */
   async #metrics(names: string): Promise<string> {
-    const { body } = await exchange(this.#address.url, { method: 'GET', path: '/metrics' });
+    const { body } = await exchange(this.#url, { method: 'GET', path: '/metrics' });
     const found = [...body.matchAll(/^# TYPE (\S+)/gm)].map(([, name = '']) => name);
     return names
       .split(' ')
@@ -210,17 +215,26 @@ export class Player implements Disposable {
     return told.join('\n');
   }
 
+  /** Member lists as a cluster of one has them, whose member is named "one". */
+  #asOnlyMember(answer: string): string {
+    const withoutOthers = this.#otherIds.reduce((text, id) => {
+      const member = `\\{"?ID"?: ?"?${id}[^}]*\\}`;
+      return text.replace(new RegExp(`${member}, ?|, ?${member}`, 'g'), '');
+    }, answer);
+    return withoutOthers.replace(new RegExp(`(?<=name"?: ?"?)${this.#self.name}\\b`, 'g'), 'one');
+  }
+
   #masked(answer: string): string {
     const own = {
       MEMBER: this.#memberId,
       CLUSTER: this.#clusterId,
       ADDED: this.#addedId,
-      PEER: this.#address.peerUrl,
-      CLIENT: this.#address.url,
+      PEER: this.#self.peerUrl,
+      CLIENT: this.#self.clientUrl,
     };
     const named = Object.entries(own).reduce(
       (text, [name, value]) => text.replaceAll(value, name),
-      answer,
+      this.#asOnlyMember(answer),
     );
     return (
       masks
