@@ -1,6 +1,6 @@
 // The keys of a permission, translated between the APIs.
 import { expect, it } from 'vitest';
-import { patternOf, rangeOfPattern } from '../src/both-apis/key-patterns.js';
+import { patternOf, rangeOfPattern, rangeText } from '../src/both-apis/key-patterns.js';
 
 it.each([
   ['/a', '', '/a'],
@@ -20,4 +20,8 @@ it.each([
 
 it.each(['/a', '/app/*', '/app*', '/*', '/ä*', '/a*b'])('%s survives a round trip', (pattern) => {
   expect(patternOf(rangeOfPattern(pattern))).toBe(pattern);
+});
+
+it('the permission of the role root is printed without an empty prefix, as by etcd', () => {
+  expect(rangeText({ key: '', rangeEnd: '\0' })).toBe('[, <open ended>');
 });

@@ -30,6 +30,6 @@ export function rangeOfPattern(pattern: string): KeyRange {
 /** As `role get` prints it in v3. */
 export function rangeText({ key, rangeEnd }: KeyRange): string {
   if (rangeEnd === '') return textOf(key);
-  const prefix = endOfPrefix(key) === rangeEnd ? ` (prefix ${key})` : '';
+  const prefix = key !== '' && endOfPrefix(key) === rangeEnd ? ` (prefix ${key})` : '';
   return textOf(`[${key}, ${rangeEnd === openEnd ? '<open ended>' : `${rangeEnd})`}${prefix}`);
 }

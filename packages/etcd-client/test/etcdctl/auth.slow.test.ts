@@ -16,7 +16,7 @@ describe('the process', () => {
   ])('asks for a password and takes %s', async (_what, input, password) => {
     const member = await fakeMember((response) => sendJson(response, 200, { members: [] }));
     const words = ['--no-sync', 'user', 'add', 'bob'];
-    const child = startEtcdctl(words, { ETCDCTL_ENDPOINTS: member.url });
+    const child = startEtcdctl(words, { ETCDCTL_ENDPOINTS: member.url, ETCDCTL_API: '2' });
     let stdout = '';
     child.stdout.on('data', (chunk: Buffer) => (stdout += chunk.toString('utf8')));
 
