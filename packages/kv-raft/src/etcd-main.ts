@@ -1,8 +1,8 @@
 // The etcd process: a server with the flags of etcd 3.6.
 import { readFile } from 'node:fs/promises';
 import { errorMessage } from '@corral/kit';
-import { configFileOf } from './config/collect.js';
-import type { ConfigFile } from './config/collect.js';
+import { configFileOf } from '@corral/server-kit';
+import type { ConfigFile } from '@corral/server-kit';
 import { etcd } from './config/flags.js';
 import { runServer } from './server-main.js';
 

@@ -10,15 +10,14 @@ import {
   systemErrorCode,
 } from '@corral/kit';
 import type { Clock, Dialling, TlsFiles } from '@corral/kit';
+import { listenAddress, openClientTls, openPeerTls } from '@corral/server-kit';
 import { ClientListeners } from './api/listeners.js';
 import { answerProbe, probePath } from './api/probe.js';
 import { sendPlain } from './api/v2/reply.js';
 import type { StartOptions } from './bootstrap/start-options.js';
 import type { ServerConfig } from './config/config.js';
-import { listenAddress } from './config/urls.js';
 import type { MemberLife } from './member-life.js';
 import { bindPeerListeners } from './peer/peer-listeners.js';
-import { openClientTls, openPeerTls } from './tls.js';
 
 export type ServerErrorCode =
   /** An address cannot be listened on. */

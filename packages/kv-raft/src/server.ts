@@ -3,6 +3,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Logger } from '@corral/kit';
 import { defaultConfig } from '@corral/raft';
+import { urlOf } from '@corral/server-kit';
+import type { LogPackage } from '@corral/server-kit';
 import type { ClientListeners } from './api/listeners.js';
 import { peerHttpHandler } from './api/v2/peer-routes.js';
 import { BcryptHasher } from './auth/hasher.js';
@@ -10,10 +12,8 @@ import { forceNewCluster } from './bootstrap/force-new-cluster.js';
 import type { BootstrapMember } from './bootstrap/plan.js';
 import { DiscoveryState, resolveBootstrap } from './bootstrap/resolve.js';
 import type { StartOptions, Stop } from './bootstrap/start-options.js';
-import type { LogPackage } from './config/log-levels.js';
 import { settingsOf } from './config/config.js';
 import type { ServerConfig } from './config/config.js';
-import { urlOf } from './config/urls.js';
 import { v3ServerVersion } from './config/version.js';
 import { inspectDataDir, openMember } from './disk/data-dir.js';
 import type { DataDirOptions } from './disk/data-dir.js';
@@ -76,8 +76,7 @@ export async function startMember(given: StartOptions): Promise<RunningMember | 
   }
   if (content === 'proxy') {
     logger.info('the server is already initialized as proxy before, starting as etcd proxy...');
-    const remembered = existsSync(join(config.dataDir, 'proxy', 'cluster'));
-    return { kind: 'proxy', peerUrls: remembered ? [] : await DiscoveryState.proxyPeers(options) };
+    return { kind: 'proxy', peerUrls: await DiscoveryState.proxyPeers(options) };
   }
   if (content === 'empty' && config.proxy !== 'off') {
     return { kind: 'proxy', peerUrls: await DiscoveryState.proxyPeers(options) };

@@ -6,11 +6,11 @@ import {
   parseGoInteger,
   parseGoUnsigned,
 } from '@corral/kit';
+import { variableOf } from '@corral/server-kit';
+import type { Flag } from '@corral/server-kit';
 import { readConfig } from './config/config.js';
 import { changedFeatures, featureNames } from './config/features.js';
 import { etcd, etcd2, etcd2WithV3 } from './config/flags.js';
-import { variableOf } from './config/program.js';
-import type { Flag } from './config/program.js';
 
 export type Judgement =
   | { readonly kind: 'counts' }

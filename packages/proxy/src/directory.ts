@@ -37,6 +37,11 @@ export type DirectoryOptions = {
   readonly isOwn: (url: string) => boolean;
 };
 
+/** Where a proxy remembers the peer URLs. */
+export function peersFile(dataDir: string): string {
+  return join(dataDir, 'proxy', 'cluster');
+}
+
 export class Directory {
   readonly #options: DirectoryOptions;
   readonly #file: string;
@@ -52,7 +57,7 @@ export class Directory {
   /** Throws ProxyError when the data directory cannot be used. */
   constructor(options: DirectoryOptions) {
     this.#options = options;
-    this.#file = join(options.dataDir, 'proxy', 'cluster');
+    this.#file = peersFile(options.dataDir);
     this.#peerUrls = this.#remembered() ?? options.peerUrls;
     this.#remember(this.#peerUrls);
   }

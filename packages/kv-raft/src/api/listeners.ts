@@ -6,7 +6,7 @@ import type { Server as TlsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { Connections, Protocols, giveToNode, inFrontOfNode, listenBacklog } from '@corral/kit';
 import type { Clock, TlsFiles } from '@corral/kit';
-import type { ListenAddress } from '../config/urls.js';
+import type { ListenAddress } from '@corral/server-kit';
 import { FastPath } from './v2/fast-path.js';
 import type { Answerer } from './v2/fast-path.js';
 import type { V3Service } from './v2/v3-service.js';

@@ -2,8 +2,8 @@
 // that this member belonged to before.
 import { fetchCluster } from '@corral/etcd-client';
 import type { Dialling } from '@corral/kit';
+import { BootstrapError } from '@corral/server-kit';
 import type { ServerConfig } from '../config/config.js';
-import { BootstrapError } from './plan.js';
 import type { BootstrapPlan } from './plan.js';
 import { bootstrappedBefore } from '../member/ids.js';
 

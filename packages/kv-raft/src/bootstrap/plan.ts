@@ -1,20 +1,9 @@
 // How a member without a log comes to its identity and its first members: from the initial cluster,
 // through discovery, or by joining a running cluster. (etcd 2.3 documentation, clustering.md)
-import { CodedError } from '@corral/kit';
 import type { NodeId } from '@corral/raft';
+import { BootstrapError } from '@corral/server-kit';
 import type { ServerConfig } from '../config/config.js';
 import { compareIds, clusterId, memberId } from '../member/ids.js';
-
-export type BootstrapErrorCode =
-  /** The flags contradict each other. */
-  | 'E_BOOTSTRAP_FLAGS'
-  /** The running cluster cannot be joined this way. */
-  | 'E_JOIN'
-  /** Discovery failed for good. */
-  | 'E_DISCOVERY';
-
-/** Ends the start: exit 1, with etcd's own words in the message. */
-export class BootstrapError extends CodedError<BootstrapErrorCode> {}
 
 export type BootstrapMember = {
   readonly id: NodeId;

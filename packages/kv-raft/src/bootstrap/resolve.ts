@@ -3,12 +3,18 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Dialling, Logger } from '@corral/kit';
+import {
+  BootstrapError,
+  discoveryOptions,
+  discoveryStateFile,
+  initialClusterOf,
+  namesOf,
+} from '@corral/server-kit';
 import type { ServerConfig } from '../config/config.js';
+import { memberId } from '../member/ids.js';
 import type { StartOptions } from './start-options.js';
-import type { DiscoveryOptions } from './discovery-client.js';
-import { BootstrapError, membersOf, planNewCluster } from './plan.js';
+import { membersOf, planNewCluster } from './plan.js';
 import type { BootstrapPlan } from './plan.js';
-import type { Names } from './srv.js';
 
 /** The plan of a member without a log. Throws BootstrapError. */
 export async function resolveBootstrap(
@@ -30,8 +36,9 @@ export async function resolveBootstrap(
     return plan;
   }
   logger.info(`discovery URL= ${config.discovery}`);
-  const { joinDiscovery } = await import('./discovery-client.js');
-  const result = await joinDiscovery(discoveryOptions(options, config.discovery));
+  const { joinDiscovery } = await import('@corral/server-kit/discovery');
+  const id = memberId(config.initialAdvertisePeerUrls, config.discovery);
+  const result = await joinDiscovery(discoveryOptions(options, config.discovery), id);
   if (result.kind === 'cluster') {
     membersOf(result.cluster, config.discovery);
     return planNewCluster(config, result.cluster, config.discovery);
@@ -52,7 +59,7 @@ export async function resolveBootstrap(
  * cluster writes them where both lead to the same addresses.
  */
 async function withCluster(options: StartOptions): Promise<ServerConfig> {
-  const config = await withSrvCluster(options);
+  const config = { ...options.config, initialCluster: await initialClusterOf(options) };
   const { name, initialCluster, initialAdvertisePeerUrls: advertised } = config;
   const listed = initialCluster.get(name);
   if (config.discoverySrv !== undefined && listed === undefined) {
@@ -65,47 +72,20 @@ async function withCluster(options: StartOptions): Promise<ServerConfig> {
   const inOrder = (urls: readonly string[]): string => [...urls].sort().join();
   if (config.discovery !== undefined || listed === undefined) return config;
   if (inOrder(listed) === inOrder(advertised)) return config;
-  const [{ sameAddresses }, names] = [await import('./srv.js'), await namesOf(options)];
-  const same = await sameAddresses(listed, advertised, names);
+  const { sameAddresses } = await import('@corral/server-kit/srv');
+  const same = await sameAddresses(listed, advertised, await namesOf(options));
   return same ? { ...config, initialAdvertisePeerUrls: listed } : config;
-}
-
-async function withSrvCluster(options: StartOptions): Promise<ServerConfig> {
-  const { config, logger } = options;
-  const { discoverySrv: domain, discoverySrvName: suffix, name } = config;
-  if (domain === undefined) return config;
-  const [{ srvCluster }, names] = [await import('./srv.js'), await namesOf(options)];
-  const initialCluster = await srvCluster({
-    domain,
-    suffix,
-    name,
-    names,
-    logger,
-    peerUrls: config.initialAdvertisePeerUrls,
-  });
-  return { ...config, initialCluster };
-}
-
-async function namesOf({ names }: StartOptions): Promise<Names> {
-  return names ?? (await import('./srv.js')).systemNames();
 }
 
 export const DiscoveryState = {
   /** The peers of a process that is told to be a proxy. */
   async proxyPeers(options: StartOptions): Promise<readonly string[]> {
-    const { config } = options;
-    if (config.discovery === undefined) {
-      const { initialCluster } = await withSrvCluster(options);
-      return [...initialCluster.values()].flat();
-    }
-    const { readDiscovery } = await import('./discovery-client.js');
-    const cluster = await readDiscovery(discoveryOptions(options, config.discovery));
-    return [...cluster.values()].flat();
+    return (await import('@corral/proxy')).findPeers(options);
   },
 
   /** The member exists: nothing about its registration need be remembered. */
   async forget(config: ServerConfig): Promise<void> {
-    if (config.discovery !== undefined) await rm(stateFileOf(config), { force: true });
+    if (config.discovery !== undefined) await rm(discoveryStateFile(config), { force: true });
   },
 
   warnIgnored(config: ServerConfig, logger: Logger): void {
@@ -117,25 +97,3 @@ export const DiscoveryState = {
     );
   },
 };
-
-function stateFileOf(config: ServerConfig): string {
-  return join(config.dataDir, 'discovery.json');
-}
-
-function discoveryOptions(options: StartOptions, url: string): DiscoveryOptions {
-  const { config, dialMap, trusted, clock, prng, logger, signal } = options;
-  return {
-    url,
-    name: config.name,
-    peerUrls: config.initialAdvertisePeerUrls,
-    dataDir: config.dataDir,
-    stateFile: stateFileOf(config),
-    proxy: config.discoveryProxy,
-    dialMap,
-    trusted,
-    clock,
-    prng: prng.fork('discovery'),
-    logger,
-    signal,
-  };
-}

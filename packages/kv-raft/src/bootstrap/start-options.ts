@@ -1,7 +1,6 @@
 // What a member is started with.
-import type { Clock, DialMap, Logger, Prng } from '@corral/kit';
-import type { Names } from './srv.js';
-import type { LogPackage } from '../config/log-levels.js';
+import type { Logger } from '@corral/kit';
+import type { LogPackage, ServerContext } from '@corral/server-kit';
 import type { ServerConfig } from '../config/config.js';
 import type { MemberFolders } from '../disk/data-dir.js';
 import type { Backend } from '../member/backend.js';
@@ -9,22 +8,13 @@ import type { Backend } from '../member/backend.js';
 /** Hands leadership over, answers what is in flight within `graceMs`, and ends. */
 export type Stop = (options: { readonly graceMs: number }) => Promise<void>;
 
-export type StartOptions = {
+export type StartOptions = ServerContext & {
   readonly config: ServerConfig;
-  readonly clock: Clock;
-  readonly prng: Prng;
-  readonly logger: Logger;
   /** For the parts that have levels of their own; default `logger` for all. */
   readonly loggerFor?: ((name: LogPackage) => Logger) | undefined;
   readonly setLogLevel: Backend['setLogLevel'];
-  readonly dialMap: DialMap;
-  /** Certificates to trust for https: of discovery, and where no CA file is given. */
-  readonly trusted: () => readonly string[];
-  /** The DNS; default the system's. */
-  readonly names?: Names | undefined;
   readonly pid: number;
   readonly commandLine: readonly string[];
-  readonly signal?: AbortSignal | undefined;
   /** All code of a member is loaded, and it applies its log next. */
   readonly onLoaded?: (() => void) | undefined;
   /** The member runs, and can be ended while it waits for others. */

@@ -1,6 +1,6 @@
 // `--auth-token`: simple tokens, which members remember, or JSON Web Tokens, which carry all that is needed.
 import { nearestName, parseGoDuration } from '@corral/kit';
-import { Refused } from './collect.js';
+import { Refused } from '@corral/server-kit';
 
 export const signMethods = [
   'RS256',

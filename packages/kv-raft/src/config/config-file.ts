@@ -3,9 +3,8 @@
 // (etcd 3.6, etcd.conf.yml.sample, embed/config.go)
 import { nearestName } from '@corral/kit';
 import { parse } from 'yaml';
-import { Refused } from './collect.js';
-import type { ConfigFile, Given } from './collect.js';
-import type { Flag, Program } from './program.js';
+import { Refused } from '@corral/server-kit';
+import type { ConfigFile, Given, Flag, Program } from '@corral/server-kit';
 
 /** Keys of sections, and the flags that they stand for. */
 const inSections: ReadonlyMap<string, string> = new Map([

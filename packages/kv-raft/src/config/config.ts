@@ -1,39 +1,38 @@
 // Command line and environment to one frozen configuration, or to the text and exit code that say
 // why not. Three steps: collect (flag over variable over default), convert, check. The messages are
 // those of etcd 2.3.8.
-import { parseGoBoolean, parseGoUnsigned } from '@corral/kit';
-import type { LogLevel } from '@corral/kit';
+import { parseGoBoolean } from '@corral/kit';
+import { readProxy } from '@corral/proxy/flags';
+import {
+  Refused,
+  checkBootstrapFlags,
+  readDataDir,
+  readFlags,
+  readInitialCluster,
+  readListening,
+  readLogging,
+  saidOf,
+  settingsIn,
+  verifying,
+} from '@corral/server-kit';
+import type {
+  Collected,
+  ConfigFile,
+  Environment,
+  FlagsResult,
+  Program,
+  Settings,
+} from '@corral/server-kit';
 import type { RequestLimits } from './limits.js';
 import { historyMax } from './limits.js';
-import { Refused, collect, saidOf, verifying } from './collect.js';
-import type { Collected, ConfigFile, Environment } from './collect.js';
 import { changedFeatures, features, readFeatures } from './features.js';
 import { etcd2, etcd2WithV3, withDefaultsOfEtcd } from './flags.js';
-import { variableOf } from './program.js';
-import type { Program } from './program.js';
-import { parsePackageLevels } from './log-levels.js';
-import {
-  checkListenUrls,
-  checkMetricsUrls,
-  checkSuites,
-  readTls,
-  warnOfPublicCas,
-} from './tls-config.js';
-import { isBindable, parseInitialCluster, parseUrls } from './urls.js';
-import type { PlainUrl } from './urls.js';
 import { readV3Settings } from './v3-settings.js';
 
 /** The steps below read it, one part each. */
 export type ServerConfig = Readonly<ReturnType<typeof convert>>;
 
-export type ConfigResult =
-  | { readonly kind: 'config'; readonly config: ServerConfig }
-  | {
-      readonly kind: 'exit';
-      readonly code: number;
-      readonly stdout: string;
-      readonly stderr: string;
-    };
+export type ConfigResult = FlagsResult<ServerConfig>;
 
 /**
  * The configuration, or the text and code to end with: 0 for help and version, 2 for what is no
@@ -46,19 +45,12 @@ export function readConfig(
   file?: ConfigFile,
 ): ConfigResult {
   const program = variantOf(asked, words, environment);
-  try {
-    const collected = collect(program, words, environment, file);
-    if (parseGoBoolean(collected.values.get('version') ?? '') === true)
-      return exit(0, versionText(program));
-    const idle = [...findIdle(program, collected.values), ...judgeFeatures(collected)];
-    const config = convert(program, { ...collected, notices: [...collected.notices, ...idle] });
+  return readFlags({ program, words, environment, file }, (collected) => {
+    const notices = [...collected.notices, ...judgeFeatures(collected)];
+    const config = convert(program, { ...collected, notices });
     check(collected, config);
-    return { kind: 'config', config: Object.freeze(config) };
-  } catch (error) {
-    if (!(error instanceof Refused)) throw error;
-    if (error.code === 0) return exit(0, error.message);
-    return exit(error.code, '', error.message);
-  }
+    return config;
+  });
 }
 
 /** Two flags of etcd2 decide how the others are read: `--enable-v3` adds those of etcd 3.6, `--defaults` sets defaults. */
@@ -69,33 +61,7 @@ function variantOf(program: Program, words: readonly string[], environment: Envi
   return said('defaults') === '3.6' ? withDefaultsOfEtcd(withApis) : withApis;
 }
 
-function exit(code: number, stdout: string, stderr = ''): ConfigResult {
-  return { kind: 'exit', code, stdout, stderr: stderr === '' ? '' : `${stderr}\n` };
-}
-
-function versionText({ version: serverVersion }: Program): string {
-  const { arch, platform, version } = process;
-  return (
-    `etcd Version: ${serverVersion}\nGit SHA: corral\n` +
-    `Go Version: none (Node ${version})\nGo OS/Arch: ${platform}/${arch}\n`
-  );
-}
-
-/** Warnings about flags that change nothing here. Throws Refused for those that cannot be used. */
-function findIdle({ flags }: Program, values: ReadonlyMap<string, string>): readonly string[] {
-  return flags.flatMap(({ name, missing, idle, fallback, kind }) => {
-    if (missing === undefined && idle === undefined) return [];
-    const value = values.get(name) ?? fallback;
-    const isDefault =
-      kind === 'boolean' ? parseGoBoolean(value) === parseGoBoolean(fallback) : value === fallback;
-    if (isDefault) return [];
-    if (missing === undefined) return [`-${name}=${value} changes nothing: ${idle ?? ''}`];
-    const hint = `Leave out -${name} and the variable ${variableOf(name)}`;
-    throw new Refused(1, `-${name}=${value} cannot be used: ${missing}. ${hint}`);
-  });
-}
-
-/** The same for features. Also throws Refused for those that contradict others. */
+/** Notices about features that change nothing here. Throws Refused for unusable or conflicting ones. */
 function judgeFeatures({ values, given }: Collected): readonly string[] {
   const text = values.get('feature-gates') ?? '';
   const asked = readFeatures(text);
@@ -119,21 +85,6 @@ function judgeFeatures({ values, given }: Collected): readonly string[] {
   });
 }
 
-/** Reads the values of flags by their names. */
-type Settings = ReturnType<typeof settingsIn>;
-
-function settingsIn({ values, given }: Collected) {
-  const text = (name: string): string => values.get(name) ?? '';
-  return {
-    text,
-    given,
-    optional: (name: string): string | undefined => text(name) || undefined,
-    number: (name: string): number => parseGoUnsigned(text(name)) ?? 0,
-    isOn: (name: string): boolean => parseGoBoolean(text(name)) === true,
-    urls: (name: string): readonly PlainUrl[] => (text(name) === '' ? [] : parseUrls(text(name))),
-  };
-}
-
 /** Each step adds what it warns of. */
 function convert(program: Program, collected: Collected) {
   const settings = settingsIn(collected);
@@ -153,14 +104,10 @@ function convert(program: Program, collected: Collected) {
   };
 }
 
-function readStorage({ text, optional, number, isOn }: Settings, warnings: string[]) {
-  const byName = `${text('name')}.etcd`;
-  const dataDir = optional('data-dir');
-  if (dataDir === undefined) {
-    warnings.push(`no data-dir provided, using default data-dir ./${byName}`);
-  }
+function readStorage(settings: Settings, warnings: string[]) {
+  const { optional, number, isOn } = settings;
   return {
-    dataDir: dataDir ?? byName,
+    dataDir: readDataDir(settings, warnings),
     walDir: optional('wal-dir'),
     /** A backup, a data folder or a snapshot: what a new cluster begins with. */
     initialData: optional('initial-data'),
@@ -172,70 +119,6 @@ function readStorage({ text, optional, number, isOn }: Settings, warnings: strin
     /** Counts only where there is data already. */
     forceNewCluster: isOn('force-new-cluster'),
   } as const;
-}
-
-function readLogging({ text, isOn }: Settings, warnings: string[]) {
-  const { levels, warning } = parsePackageLevels(text('log-package-levels'));
-  if (warning !== undefined) warnings.push(warning);
-  return {
-    logLevel: isOn('debug') ? 'debug' : levelOf(text('log-level')),
-    /** Files, `stdout` and `stderr`. */
-    logOutputs: outputsOf(text('log-output') || text('log-outputs')),
-    logPackageLevels: levels,
-    logFormat: text('log-format') === 'console' ? 'console' : 'json',
-  } as const;
-}
-
-function readListening(
-  { text, number, isOn, urls }: Settings,
-  program: Program,
-  warnings: string[],
-) {
-  const clientTls = readTls('client', text);
-  const peerTls = readTls('peer', text);
-  const listenClientUrls = urls('listen-client-urls');
-  const listenClientHttpUrls = urls('listen-client-http-urls');
-  const forClients = [...listenClientUrls, ...listenClientHttpUrls];
-  const listenPeerUrls = urls('listen-peer-urls');
-  const autoTls = {
-    client: isOn('auto-tls'),
-    peer: isOn('peer-auto-tls'),
-    days: 365 * number('self-signed-cert-validity'),
-  };
-  warnings.push(
-    ...checkListenUrls('client', forClients, clientTls, autoTls.client),
-    ...warnOfPublicCas('client', clientTls),
-    ...warnOfPublicCas('peer', peerTls),
-  );
-  if (text('proxy') === 'off') {
-    warnings.push(...checkListenUrls('peer', listenPeerUrls, peerTls, autoTls.peer));
-  }
-  const listenMetricsUrls = urls('listen-metrics-urls');
-  checkMetricsUrls(listenMetricsUrls, clientTls, autoTls.client);
-  if (program.name === 'etcd') {
-    checkBindUrls([...listenPeerUrls, ...forClients, ...listenMetricsUrls]);
-    if (forClients.some((url) => url.startsWith('https:'))) checkSuites(text('cipher-suites'));
-  }
-  return {
-    listenPeerUrls,
-    listenClientUrls,
-    /** For HTTP alone. Where there are some, `listenClientUrls` are for gRPC alone. */
-    listenClientHttpUrls,
-    /** For figures and health alone. */
-    listenMetricsUrls,
-    clientTls,
-    /** For listening to peers, and as a client of peers. */
-    peerTls,
-    /** Where there are no files, certificates are made below the data folder. */
-    autoTls,
-  } as const;
-}
-
-/** Names may lead elsewhere tomorrow. */
-function checkBindUrls(urls: readonly PlainUrl[]): void {
-  const wrong = urls.find((url) => !isBindable(url));
-  if (wrong === undefined) return;
-  throw verifying(`expected IP in URL for binding (${wrong}). Write an address, or localhost`);
 }
 
 function readClustering(settings: Settings, program: Program) {
@@ -273,18 +156,6 @@ function readClustering(settings: Settings, program: Program) {
     servesAlone: program.defaults === '2.3',
     /** Its start is complete without a quorum, too: the node's boot, and other units, wait for etcd2.service. */
     startsAlone: program.name === 'etcd2',
-  } as const;
-}
-
-function readProxy({ text, number }: Settings) {
-  const mode = text('proxy');
-  return {
-    proxy: mode === 'on' || mode === 'readonly' ? mode : 'off',
-    proxyFailureWaitMs: number('proxy-failure-wait'),
-    proxyRefreshIntervalMs: number('proxy-refresh-interval'),
-    proxyDialTimeoutMs: number('proxy-dial-timeout'),
-    proxyWriteTimeoutMs: number('proxy-write-timeout'),
-    proxyReadTimeoutMs: number('proxy-read-timeout'),
   } as const;
 }
 
@@ -326,46 +197,10 @@ function readLimits({ number }: Settings): RequestLimits {
   };
 }
 
-/** Words of zap; without one it is info. */
-function levelOf(word: string): LogLevel {
-  if (word === 'debug' || word === 'warn') return word;
-  return word === '' || word === 'info' ? 'info' : 'error';
-}
-
-function outputsOf(text: string): readonly string[] {
-  const usual = ['', 'default', 'systemd/journal'];
-  const words = text.split(',');
-  if (words.length > 1 && words.includes('default')) {
-    throw verifying('multi logoutput for "default" is not supported yet. Write stderr');
-  }
-  const outputs = words.map((one) => (usual.includes(one) ? 'stderr' : one));
-  return [...new Set(outputs)];
-}
-
-function readInitialCluster(text: string): ReadonlyMap<string, readonly PlainUrl[]> {
-  try {
-    return parseInitialCluster(text);
-  } catch (error) {
-    const why = error instanceof Error ? error.message : '';
-    throw new Refused(1, `error setting up initial cluster: ${why}`);
-  }
-}
-
 function check({ given }: Collected, config: ServerConfig): void {
   checkOwnFlags(config);
   const { heartbeatMs, electionMs, discovery, discoveryFallback, proxy } = config;
-  const ways = [given.has('initial-cluster'), discovery, config.discoverySrv];
-  if (ways.filter((way) => way !== undefined && way !== false).length > 1) {
-    throw verifying(
-      'multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", ' +
-        '"discovery" or "discovery-srv"',
-    );
-  }
-  if (discovery !== undefined && !isHttpUrl(discovery)) {
-    throw verifying(
-      `-discovery=${discovery} is not a URL to ask: it has to be http://HOST[:PORT]/TOKEN or https`,
-    );
-  }
+  checkBootstrapFlags(given, config);
   const mayFallBack = discovery !== undefined && discoveryFallback === 'proxy';
   const mustAdvertise = proxy === 'off' && !mayFallBack;
   if (given.has('listen-client-urls') && !given.has('advertise-client-urls') && mustAdvertise) {
@@ -396,10 +231,6 @@ function checkOwnFlags({ watchHistory, removedExitCode }: ServerConfig): void {
   if (removedExitCode > 255) {
     throw verifying(`-removed-exit-code[${removedExitCode}] has to be from 0 to 255`);
   }
-}
-
-function isHttpUrl(text: string): boolean {
-  return /^https?:\/\/[^/]/.test(text) && URL.canParse(text);
 }
 
 /** What counts, in the lines by which people look for it in etcd's log. (etcd 2.3, etcdserver/server.go) */

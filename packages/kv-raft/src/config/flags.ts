@@ -1,9 +1,10 @@
 // The command lines of etcd 3.6 (with what 3.4 and 3.5 have besides) and of etcd 2.3.8, and what is Corral's own.
 // Each flag is described once. Help prints them in this order.
+import { proxyFlags } from '@corral/proxy/flags';
+import type { Flag, FlagKind, Program } from '@corral/server-kit';
 import { failovers } from './failover.js';
-import { checksItself, featureNames, features } from './features.js';
+import { checksItself, featureNames, features, readFeatures } from './features.js';
 import { serverVersion, v3ServerVersion } from './version.js';
-import type { Flag, FlagKind, Program } from './program.js';
 
 const peers = 'http://localhost:2380';
 const clients = 'http://localhost:2379';
@@ -19,7 +20,7 @@ const oneForBoth = { missing: 'give one that is good for both' };
 const gatewayNeedsNone = { idle: 'the JSON gateway needs none' };
 const givenUpSooner = { idle: 'a silent member is given up after an election time-out' };
 
-type Remarks = Pick<Flag, 'choices' | 'missing' | 'idle'>;
+type Remarks = Pick<Flag, 'choices' | 'check' | 'missing' | 'idle'>;
 type Described = Omit<Flag, 'group'>;
 
 function flag(
@@ -247,7 +248,9 @@ const monitoring = group('monitoring', [
 
 /** Experimental in 3.5, and named so. */
 const newer = group('newer', [
-  flag('feature-gates', 'features', '', `NAME=true, comma separated, of ${featureNames}`),
+  flag('feature-gates', 'features', '', `NAME=true, comma separated, of ${featureNames}`, {
+    check: readFeatures,
+  }),
   renamed(
     'watch-progress-notify-interval',
     'duration',
@@ -328,20 +331,6 @@ const older = group('older', [
   flag('next-cluster-version-compatible', 'boolean', 'false', 'of 3.4: go back', {
     idle: 'there is no way back to an older version',
   }),
-]);
-
-const proxy = group('proxy', [
-  flag('proxy', 'choice', 'off', 'off, readonly or on', { choices: ['off', 'readonly', 'on'] }),
-  flag('proxy-failure-wait', 'number', '5000', 'milliseconds a failed endpoint is left out'),
-  flag(
-    'proxy-refresh-interval',
-    'number',
-    '30000',
-    'milliseconds between refreshes of the endpoints',
-  ),
-  flag('proxy-dial-timeout', 'number', '1000', 'milliseconds to connect (0 = none)'),
-  flag('proxy-write-timeout', 'number', '5000', 'milliseconds to write (0 = none)'),
-  flag('proxy-read-timeout', 'number', '0', 'milliseconds to read (0 = none; ends watches)'),
 ]);
 
 const corral = [
@@ -445,7 +434,7 @@ export const etcd: Program = {
     ...monitoring,
     ...newer,
     ...older,
-    ...proxy,
+    ...proxyFlags,
     ...corral,
     ...last,
   ],
@@ -490,7 +479,7 @@ const etcd2Flags = [
   ...shared('clustering', 'initial-cluster-state', 'initial-cluster-token'),
   ...shared('clustering', 'advertise-client-urls', 'discovery', 'discovery-fallback'),
   ...shared('clustering', 'discovery-proxy', 'discovery-srv', 'strict-reconfig-check'),
-  ...proxy,
+  ...proxyFlags,
   ...group('security', [
     flag('ca-file', 'text', '', 'deprecated: trusted-ca-file and client-cert-auth in one'),
   ]),

@@ -1,10 +1,10 @@
 // Settings of the v3 API from the command line. A program without such flags has etcd's defaults.
 import type { GrpcOptions } from '@corral/grpc';
 import { parseGoBoolean, parseGoDuration, parseGoInteger, parseGoUnsigned } from '@corral/kit';
+import { Refused } from '@corral/server-kit';
 import type { AutoCompaction, V3Limits } from './limits.js';
 import { readAuthToken } from './auth-token.js';
 import type { WebTokenOptions } from './auth-token.js';
-import { Refused } from './collect.js';
 import { enabledFeatures } from './features.js';
 
 export type V3Settings = {

@@ -8,7 +8,7 @@ import {
   systemClock,
   systemErrorCode,
 } from '@corral/kit';
-import { parseInitialCluster, parseUrls } from '../config/urls.js';
+import { parseInitialCluster, parseUrls } from '@corral/server-kit';
 import { restoreSnapshot } from './restore.js';
 
 const bump = 'bump-revision';

@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import type { TlsFiles } from '@corral/kit';
-import type { ListenAddress } from '../config/urls.js';
+import type { ListenAddress } from '@corral/server-kit';
 
 /**
  * Binds the peer addresses, the secure ones with `tls`; nothing is served yet. Rejects with the

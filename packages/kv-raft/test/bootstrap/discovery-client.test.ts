@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { poll, seededPrng, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
-import { joinDiscovery, readDiscovery } from '../../src/bootstrap/discovery-client.js';
-import type { DiscoveryOptions } from '../../src/bootstrap/discovery-client.js';
+import { joinDiscovery as joinAs, readDiscovery } from '@corral/server-kit/discovery';
+import type { DiscoveryOptions } from '@corral/server-kit/discovery';
 import { memberId } from '../../src/member/ids.js';
 import { exchange, form, get, parsed } from '../support/exchange.js';
 import { fakeHttp } from '../support/fake-http.js';
@@ -27,6 +27,9 @@ function options(url: string, dataDir: string, name = 'n1', port = 9): Discovery
     logger: new RecordingLog(),
   };
 }
+
+const joinDiscovery = (given: DiscoveryOptions) =>
+  joinAs(given, memberId(given.peerUrls, given.url));
 
 type Seat = readonly [key: string, value: string];
 

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { RecordingLog, freePorts, startDns } from '@corral/kit/testing';
-import { sameAddresses, srvCluster, systemNames } from '../../src/bootstrap/srv.js';
-import type { Names, SrvRecord } from '../../src/bootstrap/srv.js';
+import { sameAddresses, srvCluster, systemNames } from '@corral/server-kit/srv';
+import type { Names, SrvRecord } from '@corral/server-kit/srv';
 import { startMember } from '../../src/server.js';
 import { form } from '../support/exchange.js';
 import { start, startOptions, temporaryDirectory } from '../support/member.js';

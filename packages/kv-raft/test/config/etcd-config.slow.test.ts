@@ -2,7 +2,7 @@
 // with a note, or refused.
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { configFileOf } from '../../src/config/collect.js';
+import { configFileOf } from '@corral/server-kit';
 import { readConfig } from '../../src/config/config.js';
 import type { ServerConfig } from '../../src/config/config.js';
 import { readConfigFile } from '../../src/config/config-file.js';

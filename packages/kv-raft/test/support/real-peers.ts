@@ -5,7 +5,7 @@ import { seededPrng, systemClock } from '@corral/kit';
 import type { Clock, Dialling, TlsFiles } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import type { NodeId } from '@corral/raft';
-import { urlOf } from '../../src/config/urls.js';
+import { urlOf } from '@corral/server-kit';
 import { entryLevel } from '../../src/disk/entry-level.js';
 import { addressOf, bindPeerListeners } from '../../src/peer/peer-listeners.js';
 import { PeerTransport } from '../../src/peer/peer-transport.js';

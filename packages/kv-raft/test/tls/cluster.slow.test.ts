@@ -9,7 +9,7 @@ import { poll, systemClock } from '@corral/kit';
 import { Connections, EtcdClient, fetchCluster } from '@corral/etcd-client';
 import { RecordingLog, freePorts, makeAuthority, opensslFound } from '@corral/kit/testing';
 import type { Authority, Pair } from '@corral/kit/testing';
-import { runProxy } from '../../src/proxy-mode.js';
+import { runProxy } from '@corral/proxy';
 import type { RunningMember } from '../../src/server.js';
 import { start, startOptions, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, etcdctlFound } from '../support/programs.js';

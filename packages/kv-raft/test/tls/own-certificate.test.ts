@@ -8,8 +8,8 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { RecordingLog, freePorts } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
+import { ownCertificate } from '@corral/server-kit';
 import { etcd } from '../../src/config/flags.js';
-import { ownCertificate } from '../../src/tls.js';
 import { start, temporaryDirectory } from '../support/member.js';
 
 it('names its hosts, is kept, and is made anew when it has expired', async () => {

@@ -1,8 +1,8 @@
 // /v2/members: list, add, remove, update. (etcd 2.3 documentation, members_api.md)
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { errorMessage } from '@corral/kit';
+import { parseUrl } from '@corral/server-kit';
 import type { Backend, Member, MemberOutcome, MemberRefusal } from '../../member/backend.js';
-import { parseUrl } from '../../config/urls.js';
 import type { RootGate } from '../../auth/gate.js';
 import { admitRoot } from './auth-routes.js';
 import { readBody } from './body.js';

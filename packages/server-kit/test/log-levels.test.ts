@@ -1,6 +1,6 @@
 // Levels of the log by package: capnslog's names, and what etcd says about a text that is none.
 import { describe, expect, it } from 'vitest';
-import { LogLevels, parsePackageLevels } from '../../src/config/log-levels.js';
+import { LogLevels, parsePackageLevels } from '../src/log-levels.js';
 
 describe('-log-package-levels', () => {
   it.each([

@@ -1,19 +1,37 @@
-// etcd2 as a proxy: --proxy, a data directory that was a proxy's, or a discovery token without a
-// free seat. Loaded only then.
+// From a configuration to a running proxy.
+import { existsSync } from 'node:fs';
 import { descriptorsMax, ownDescriptors } from '@corral/kit';
-import { startProxy } from '@corral/proxy';
-import type { RunningProxy } from '@corral/proxy';
-import type { StartOptions } from './bootstrap/start-options.js';
-import { openClientTls, openPeerTls } from './tls.js';
+import { discoveryOptions, initialClusterOf, openClientTls, openPeerTls } from '@corral/server-kit';
+import type { BootstrapConfig, ListenConfig, ServerContext } from '@corral/server-kit';
+import { peersFile } from './directory.js';
+import type { ProxySettings } from './flags.js';
+import { startProxy } from './proxy.js';
+import type { RunningProxy } from './proxy.js';
+
+export type RunOptions = ServerContext & {
+  readonly config: BootstrapConfig & ListenConfig & ProxySettings;
+};
 
 const clientsMin = 16;
+
+/**
+ * The peer URLs from the flags, DNS or the discovery service, which it waits for until the cluster is complete.
+ * Empty if the data directory remembers some. Throws BootstrapError.
+ */
+export async function findPeers(options: RunOptions): Promise<readonly string[]> {
+  const { dataDir, discovery } = options.config;
+  if (existsSync(peersFile(dataDir))) return [];
+  if (discovery === undefined) return [...(await initialClusterOf(options)).values()].flat();
+  const { readDiscovery } = await import('@corral/server-kit/discovery');
+  return [...(await readDiscovery(discoveryOptions(options, discovery))).values()].flat();
+}
 
 /**
  * Serves until closed. `peerUrls` may be empty when the data directory remembers them. As in etcd
  * the pair and the CA of peers serve towards members, also on their client ports.
  */
 export async function runProxy(
-  options: StartOptions,
+  options: RunOptions,
   peerUrls: readonly string[],
 ): Promise<RunningProxy> {
   const { config, clock, prng, logger, dialMap } = options;

@@ -4,8 +4,8 @@ import { Resolver, lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { Logger } from '@corral/kit';
 import { bracketed, errorMessage, unbracketed } from '@corral/kit';
-import type { PlainUrl } from '../config/urls.js';
-import { BootstrapError } from './plan.js';
+import type { PlainUrl } from './urls.js';
+import { BootstrapError } from './bootstrap-error.js';
 
 export type SrvRecord = { readonly name: string; readonly port: number };
 

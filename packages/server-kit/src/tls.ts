@@ -5,7 +5,12 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { TlsFiles, issueCertificates, unbracketed } from '@corral/kit';
 import type { TlsFileNames } from '@corral/kit';
-import type { StartOptions } from './bootstrap/start-options.js';
+import type { ServerContext } from './context.js';
+import type { ListenConfig } from './settings.js';
+
+export type TlsOptions = Pick<ServerContext, 'clock' | 'logger' | 'trusted'> & {
+  readonly config: ListenConfig & { readonly dataDir: string };
+};
 
 const none: TlsFileNames = {
   certFile: undefined,
@@ -15,7 +20,7 @@ const none: TlsFileNames = {
 };
 
 /** For listening to clients; the files are not even read when no client URL is https. */
-export function openClientTls(options: StartOptions): TlsFiles {
+export function openClientTls(options: TlsOptions): TlsFiles {
   const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls } = options.config;
   const urls = [...listenClientUrls, ...listenClientHttpUrls];
   const isWanted = [...urls, ...listenMetricsUrls].some(isSecure);
@@ -23,7 +28,7 @@ export function openClientTls(options: StartOptions): TlsFiles {
 }
 
 /** For listening to peers and for dialling them. Throws TlsFilesError. */
-export function openPeerTls(options: StartOptions): TlsFiles {
+export function openPeerTls(options: TlsOptions): TlsFiles {
   return open(options, 'peer', filesOf('peer', options.config.listenPeerUrls, options));
 }
 
@@ -31,7 +36,7 @@ export function openPeerTls(options: StartOptions): TlsFiles {
 function filesOf(
   side: 'client' | 'peer',
   urls: readonly string[],
-  { config, clock }: StartOptions,
+  { config, clock }: TlsOptions,
 ): TlsFileNames {
   const given = side === 'peer' ? config.peerTls : config.clientTls;
   if (!config.autoTls[side] || given.certFile !== undefined) return given;
@@ -40,7 +45,7 @@ function filesOf(
   return { ...given, ...made };
 }
 
-function open(options: StartOptions, side: 'client' | 'peer', names: TlsFileNames): TlsFiles {
+function open(options: TlsOptions, side: 'client' | 'peer', names: TlsFileNames): TlsFiles {
   const { clock, logger, trusted } = options;
   if (names.certFile !== undefined) {
     logger.info(`${side}TLS`, {

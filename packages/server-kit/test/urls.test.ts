@@ -1,11 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import {
-  UrlError,
-  listenAddress,
-  parseInitialCluster,
-  parseUrl,
-  parseUrls,
-} from '../../src/config/urls.js';
+import { UrlError, listenAddress, parseInitialCluster, parseUrl, parseUrls } from '../src/urls.js';
 
 describe('a URL', () => {
   it.each([

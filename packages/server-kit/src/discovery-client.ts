@@ -8,11 +8,10 @@ import { dirname } from 'node:path';
 import { backoff, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { isUnknownPath } from '@corral/etcd-client';
-import { parseInitialCluster } from '../config/urls.js';
+import { parseInitialCluster } from './urls.js';
 import { discoveryExchange } from './discovery-http.js';
 import type { DiscoveryAnswer, DiscoveryHttpOptions, DiscoveryRequest } from './discovery-http.js';
-import { memberId } from '../member/ids.js';
-import { BootstrapError } from './plan.js';
+import { BootstrapError } from './bootstrap-error.js';
 
 export type DiscoveryOptions = DiscoveryHttpOptions & {
   /** Exactly as configured: ids hash it. */
@@ -49,10 +48,12 @@ const requestTimeoutMs = 5_000;
 /** Services end a wait after a few minutes; one that is silent for longer is gone. */
 const waitTimeoutMs = 6 * 60_000;
 
-/** Registers this member and waits until the cluster is complete. Throws BootstrapError. */
-export async function joinDiscovery(options: DiscoveryOptions): Promise<DiscoveryResult> {
+/** Registers the member `id` and waits until the cluster is complete. Throws BootstrapError. */
+export async function joinDiscovery(
+  options: DiscoveryOptions,
+  id: string,
+): Promise<DiscoveryResult> {
   const client = new DiscoveryClient(options);
-  const id = memberId(options.peerUrls, options.url);
   const value = options.peerUrls
     .map((url) => `${options.name}=${url}`)
     .sort()

@@ -11,7 +11,6 @@ import {
   parseGoInteger,
   parseGoUnsigned,
 } from '@corral/kit';
-import { readFeatures } from './features.js';
 import { helpText, usageText, variableOf } from './program.js';
 import type { Flag, Program } from './program.js';
 import { parseUrls } from './urls.js';
@@ -323,7 +322,7 @@ function checkValue(program: Program, flag: Flag, given: Given): void {
       break;
     case 'features':
       try {
-        readFeatures(value);
+        flag.check?.(value);
       } catch (error) {
         throw fail(error instanceof Error ? error.message : '');
       }

@@ -24,6 +24,8 @@ export type Flag = {
   /** Its name in an older version, which is taken, too. */
   readonly formerly?: string;
   readonly choices?: readonly string[];
+  /** For the kind `features`: throws if the value is invalid. */
+  readonly check?: (value: string) => unknown;
   /** Why it makes no sense here: giving it another value than its default is an error. */
   readonly missing?: string;
   /** Why it changes nothing here: another value than its default is taken, and the log says this. */

@@ -1,17 +1,23 @@
 // How a discovery service is reached: by https at addresses of all kinds, through a proxy, and by
 // redirects.
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { RequestListener, Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { isAllowedRedirect } from '@corral/kit/http';
+import { makeTemporary } from '@corral/kit/temporary';
 import { makeAuthority, opensslFound } from '@corral/kit/testing';
-import { describe, expect, it } from 'vitest';
-import { discoveryExchange } from '../../src/bootstrap/discovery-http.js';
-import { temporaryDirectory } from '../support/member.js';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { discoveryExchange } from '../src/discovery-http.js';
+
+function temporaryDirectory(): string {
+  const path = makeTemporary();
+  onTestFinished(() => rmSync(path, { recursive: true, force: true }));
+  return path;
+}
 
 const get = (url: string) => ({ method: 'GET', url, timeoutMs: 20_000 }) as const;
 const plain = { dialMap: (host: string): string => host, trusted: () => [] };
@@ -56,8 +62,7 @@ function proxyTo(port: () => number, asked: string[]): Server {
 
 describe.runIf(opensslFound)('a discovery service with https', () => {
   it('is reached at an IPv6 address that its certificate names', async () => {
-    await using directory = await temporaryDirectory();
-    const ca = makeAuthority(directory.path);
+    const ca = makeAuthority(temporaryDirectory());
     const pair = ca.issue('v6', { san: 'IP:::1' });
     const tls = { cert: readFileSync(pair.cert), key: readFileSync(pair.key) };
     await using server = await listen(createTlsServer(tls, hello), '::1');
@@ -72,8 +77,7 @@ describe.runIf(opensslFound)('a discovery service with https', () => {
   });
 
   it('is reached through a proxy with user and password', async () => {
-    await using directory = await temporaryDirectory();
-    const ca = makeAuthority(directory.path);
+    const ca = makeAuthority(temporaryDirectory());
     const pair = ca.issue('node', { san: 'DNS:discovery.test' });
     const tls = { cert: readFileSync(pair.cert), key: readFileSync(pair.key) };
     await using server = await listen(createTlsServer(tls, hello));

@@ -1,0 +1,57 @@
+// From bootstrap settings to the code that finds a cluster. That code is loaded on use: a restart needs none of it.
+import { join } from 'node:path';
+import type { ServerContext } from './context.js';
+import type { DiscoveryOptions } from './discovery-client.js';
+import type { Names } from './srv.js';
+import type { PlainUrl } from './urls.js';
+
+export type BootstrapConfig = {
+  readonly name: string;
+  readonly dataDir: string;
+  readonly initialCluster: ReadonlyMap<string, readonly PlainUrl[]>;
+  readonly initialAdvertisePeerUrls: readonly PlainUrl[];
+  readonly discovery: string | undefined;
+  readonly discoveryProxy: string | undefined;
+  readonly discoverySrv: string | undefined;
+  readonly discoverySrvName: string | undefined;
+};
+
+type Options = ServerContext & { readonly config: BootstrapConfig };
+
+/** The members from the SRV records of `-discovery-srv`, or else from `-initial-cluster`. */
+export async function initialClusterOf(
+  options: Options,
+): Promise<BootstrapConfig['initialCluster']> {
+  const { config, logger } = options;
+  const { discoverySrv: domain, discoverySrvName: suffix, name } = config;
+  if (domain === undefined) return config.initialCluster;
+  const [{ srvCluster }, names] = [await import('./srv.js'), await namesOf(options)];
+  const peerUrls = config.initialAdvertisePeerUrls;
+  return srvCluster({ domain, suffix, name, names, logger, peerUrls });
+}
+
+export async function namesOf({ names }: ServerContext): Promise<Names> {
+  return names ?? (await import('./srv.js')).systemNames();
+}
+
+export function discoveryStateFile(config: BootstrapConfig): string {
+  return join(config.dataDir, 'discovery.json');
+}
+
+export function discoveryOptions(options: Options, url: string): DiscoveryOptions {
+  const { config, dialMap, trusted, clock, prng, logger, signal } = options;
+  return {
+    url,
+    name: config.name,
+    peerUrls: config.initialAdvertisePeerUrls,
+    dataDir: config.dataDir,
+    stateFile: discoveryStateFile(config),
+    proxy: config.discoveryProxy,
+    dialMap,
+    trusted,
+    clock,
+    prng: prng.fork('discovery'),
+    logger,
+    signal,
+  };
+}

@@ -1,0 +1,65 @@
+// Command line and environment to a frozen configuration, or to the text and exit code that say why not.
+import { parseGoBoolean } from '@corral/kit';
+import { Refused, collect } from './collect.js';
+import type { Collected, ConfigFile, Environment } from './collect.js';
+import { variableOf } from './program.js';
+import type { Program } from './program.js';
+
+type Exit = {
+  readonly kind: 'exit';
+  readonly code: number;
+  readonly stdout: string;
+  readonly stderr: string;
+};
+
+export type FlagsResult<Config> = { readonly kind: 'config'; readonly config: Config } | Exit;
+
+/** Handles `--help`, `--version` and invalid flags. `convert` may throw Refused. */
+export function readFlags<Config>(
+  input: {
+    readonly program: Program;
+    readonly words: readonly string[];
+    readonly environment: Environment;
+    readonly file?: ConfigFile | undefined;
+  },
+  convert: (collected: Collected) => Config,
+): FlagsResult<Readonly<Config>> {
+  const { program, words, environment, file } = input;
+  try {
+    const collected = collect(program, words, environment, file);
+    if (parseGoBoolean(collected.values.get('version') ?? '') === true)
+      return exit(0, versionText(program));
+    const notices = [...collected.notices, ...findIdle(program, collected.values)];
+    return { kind: 'config', config: Object.freeze(convert({ ...collected, notices })) };
+  } catch (error) {
+    if (!(error instanceof Refused)) throw error;
+    if (error.code === 0) return exit(0, error.message);
+    return exit(error.code, '', error.message);
+  }
+}
+
+function exit(code: number, stdout: string, stderr = ''): Exit {
+  return { kind: 'exit', code, stdout, stderr: stderr === '' ? '' : `${stderr}\n` };
+}
+
+function versionText({ version: serverVersion }: Program): string {
+  const { arch, platform, version } = process;
+  return (
+    `etcd Version: ${serverVersion}\nGit SHA: corral\n` +
+    `Go Version: none (Node ${version})\nGo OS/Arch: ${platform}/${arch}\n`
+  );
+}
+
+/** Warnings about flags that change nothing here. Throws Refused for those that cannot be used. */
+function findIdle({ flags }: Program, values: ReadonlyMap<string, string>): readonly string[] {
+  return flags.flatMap(({ name, missing, idle, fallback, kind }) => {
+    if (missing === undefined && idle === undefined) return [];
+    const value = values.get(name) ?? fallback;
+    const isDefault =
+      kind === 'boolean' ? parseGoBoolean(value) === parseGoBoolean(fallback) : value === fallback;
+    if (isDefault) return [];
+    if (missing === undefined) return [`-${name}=${value} changes nothing: ${idle ?? ''}`];
+    const hint = `Leave out -${name} and the variable ${variableOf(name)}`;
+    throw new Refused(1, `-${name}=${value} cannot be used: ${missing}. ${hint}`);
+  });
+}

@@ -1,0 +1,163 @@
+// The process of a member or a proxy: its logs, its signals and its exit.
+import { openSync, writeSync } from 'node:fs';
+import {
+  dialMapFrom,
+  dialVariable,
+  errorMessage,
+  joinOwner,
+  jsonLogger,
+  randomPrng,
+  systemClock,
+  trustedCertificates,
+} from '@corral/kit';
+import type { LogLevel, Logger } from '@corral/kit';
+import type { ServerContext } from './context.js';
+import { LogLevels, consoleLine } from './log-levels.js';
+import type { LogPackage } from './log-levels.js';
+import type { FlagsResult } from './read-flags.js';
+import type { LogConfig } from './settings.js';
+
+/** For help, the version or invalid flags, prints the text and exits. */
+export function configOrExit<Config>(read: FlagsResult<Config>): Config {
+  if (read.kind !== 'exit') return read.config;
+  process.stdout.write(read.stdout);
+  process.stderr.write(read.stderr);
+  process.exit(read.code);
+}
+
+/** Opens the logs and takes over SIGTERM and SIGINT. */
+export function beginProcess(
+  config: LogConfig & { readonly notices: readonly string[]; readonly warnings: readonly string[] },
+): {
+  readonly server: ServerProcess;
+  readonly context: ServerContext & {
+    readonly loggerFor: (pkg: LogPackage) => Logger;
+    readonly setLogLevel: (level: LogLevel) => void;
+  };
+} {
+  const levels = new LogLevels(config.logLevel, config.logPackageLevels);
+  const loggerFor = loggersOf(config, levels);
+  const logger = loggerFor('etcdmain');
+  for (const notice of config.notices) logger.info(notice);
+  for (const warning of config.warnings) logger.warn(warning);
+  const server = new ServerProcess(logger);
+  return {
+    server,
+    context: {
+      clock: systemClock,
+      prng: randomPrng(),
+      logger,
+      loggerFor,
+      setLogLevel: (level) => levels.setAll(level),
+      dialMap: dialMapFrom(process.env[dialVariable]),
+      trusted: () => trustedCertificates(process.env),
+      signal: server.signal,
+    },
+  };
+}
+
+type Stop = () => Promise<void>;
+
+/** How the process ends: by a signal, with its owner, or because the server cannot go on. */
+export class ServerProcess {
+  readonly #logger: Logger;
+  readonly #stopping = new AbortController();
+  readonly #owner: ReturnType<typeof joinOwner>;
+  #stop: Stop = () => Promise.resolve();
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+    process.on('SIGTERM', (signal) => this.#onSignal(signal));
+    process.on('SIGINT', (signal) => this.#onSignal(signal));
+    // The owner is gone (its end of the pipe closed): nothing may outlive it.
+    this.#owner = joinOwner(process.env, () => process.exit(1));
+  }
+
+  /** Aborted when the end has begun. */
+  get signal(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  /** From now on it can end in order. */
+  runs(stop: Stop): void {
+    this.#stop = stop;
+  }
+
+  started(stop: Stop): void {
+    this.runs(stop);
+    this.#owner.ready();
+  }
+
+  fail(error: unknown): void {
+    this.#logger.error(errorMessage(error));
+    this.#end(1);
+  }
+
+  /** Keeps serving for `delayMs`, then calls `explain`, stops and exits with `code`. */
+  exitLater(how: {
+    readonly delayMs: number;
+    readonly code: number;
+    readonly explain: () => void;
+  }): void {
+    if (this.signal.aborted) return;
+    this.#stopping.abort(new Error('the server stops'));
+    systemClock.setTimer(how.delayMs, () => {
+      how.explain();
+      void this.#stop().then(() => this.#end(how.code));
+    });
+  }
+
+  #onSignal(signal: NodeJS.Signals): void {
+    if (this.signal.aborted) return;
+    this.#stopping.abort(new Error('the server stops'));
+    const name = signal === 'SIGINT' ? 'interrupt' : 'terminated';
+    this.#logger.info(`received ${name} signal, shutting down...`);
+    const die = (): void => {
+      if (process.pid === 1) this.#end(0);
+      // An orderly stop, then the death that was asked for: supervisors see the signal.
+      process.removeAllListeners(signal);
+      process.kill(process.pid, signal);
+    };
+    void this.#stop().then(die, die);
+  }
+
+  #end(code: number): void {
+    this.#owner.close();
+    process.exit(code);
+  }
+}
+
+function loggersOf(config: LogConfig, levels: LogLevels): (pkg: LogPackage) => Logger {
+  const writeLine = writerTo(config.logOutputs);
+  const write =
+    config.logFormat === 'json' ? writeLine : (line: string) => writeLine(consoleLine(line));
+  return (pkg) =>
+    jsonLogger({
+      clock: systemClock,
+      write,
+      enabled: (level) => levels.isOn(pkg, level),
+      fields: { pkg },
+    });
+}
+
+/** Ends the process for a file that cannot be written. */
+function writerTo(outputs: readonly string[]): (line: string) => void {
+  const writers = outputs.map((output) => {
+    if (output === 'stderr') return (line: string) => void process.stderr.write(line);
+    if (output === 'stdout') return (line: string) => void process.stdout.write(line);
+    const file = openLog(output);
+    return (line: string) => void writeSync(file, line);
+  });
+  return (line) => {
+    for (const one of writers) one(line);
+  };
+}
+
+function openLog(path: string): number {
+  try {
+    return openSync(path, 'a', 0o600);
+  } catch (error) {
+    process.stderr.write(`cannot write the log that -log-outputs names: ${errorMessage(error)}\n`);
+    process.exit(1);
+  }
+}

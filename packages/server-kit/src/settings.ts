@@ -1,0 +1,157 @@
+// The settings that members and proxies have in common: data directory, logging, listeners and bootstrap. A flag
+// that a program lacks reads as empty.
+import { parseGoBoolean, parseGoUnsigned } from '@corral/kit';
+import type { LogLevel } from '@corral/kit';
+import { Refused, verifying } from './collect.js';
+import type { Collected } from './collect.js';
+import { parsePackageLevels } from './log-levels.js';
+import type { Program } from './program.js';
+import {
+  checkListenUrls,
+  checkMetricsUrls,
+  checkSuites,
+  readTls,
+  warnOfPublicCas,
+} from './tls-config.js';
+import { isBindable, parseInitialCluster, parseUrls } from './urls.js';
+import type { PlainUrl } from './urls.js';
+
+export type LogConfig = ReturnType<typeof readLogging>;
+export type ListenConfig = ReturnType<typeof readListening>;
+
+/** Reads the values of flags by their names. */
+export type Settings = ReturnType<typeof settingsIn>;
+
+export function settingsIn({ values, given }: Collected) {
+  const text = (name: string): string => values.get(name) ?? '';
+  return {
+    text,
+    given,
+    optional: (name: string): string | undefined => text(name) || undefined,
+    number: (name: string): number => parseGoUnsigned(text(name)) ?? 0,
+    isOn: (name: string): boolean => parseGoBoolean(text(name)) === true,
+    urls: (name: string): readonly PlainUrl[] => (text(name) === '' ? [] : parseUrls(text(name))),
+  };
+}
+
+export function readDataDir({ text, optional }: Settings, warnings: string[]): string {
+  const byName = `${text('name')}.etcd`;
+  const dataDir = optional('data-dir');
+  if (dataDir === undefined) {
+    warnings.push(`no data-dir provided, using default data-dir ./${byName}`);
+  }
+  return dataDir ?? byName;
+}
+
+export function readLogging({ text, isOn }: Settings, warnings: string[]) {
+  const { levels, warning } = parsePackageLevels(text('log-package-levels'));
+  if (warning !== undefined) warnings.push(warning);
+  return {
+    logLevel: isOn('debug') ? 'debug' : levelOf(text('log-level')),
+    /** Files, `stdout` and `stderr`. */
+    logOutputs: outputsOf(text('log-output') || text('log-outputs')),
+    logPackageLevels: levels,
+    logFormat: text('log-format') === 'console' ? 'console' : 'json',
+  } as const;
+}
+
+export function readListening(
+  { text, number, isOn, urls }: Settings,
+  program: Program,
+  warnings: string[],
+) {
+  const clientTls = readTls('client', text);
+  const peerTls = readTls('peer', text);
+  const listenClientUrls = urls('listen-client-urls');
+  const listenClientHttpUrls = urls('listen-client-http-urls');
+  const forClients = [...listenClientUrls, ...listenClientHttpUrls];
+  const listenPeerUrls = urls('listen-peer-urls');
+  const autoTls = {
+    client: isOn('auto-tls'),
+    peer: isOn('peer-auto-tls'),
+    days: 365 * number('self-signed-cert-validity'),
+  };
+  warnings.push(
+    ...checkListenUrls('client', forClients, clientTls, autoTls.client),
+    ...warnOfPublicCas('client', clientTls),
+    ...warnOfPublicCas('peer', peerTls),
+  );
+  if (text('proxy') === 'off') {
+    warnings.push(...checkListenUrls('peer', listenPeerUrls, peerTls, autoTls.peer));
+  }
+  const listenMetricsUrls = urls('listen-metrics-urls');
+  checkMetricsUrls(listenMetricsUrls, clientTls, autoTls.client);
+  if (program.name === 'etcd') {
+    checkBindUrls([...listenPeerUrls, ...forClients, ...listenMetricsUrls]);
+    if (forClients.some((url) => url.startsWith('https:'))) checkSuites(text('cipher-suites'));
+  }
+  return {
+    listenPeerUrls,
+    listenClientUrls,
+    /** For HTTP alone. Where there are some, `listenClientUrls` are for gRPC alone. */
+    listenClientHttpUrls,
+    /** For figures and health alone. */
+    listenMetricsUrls,
+    clientTls,
+    /** For listening to peers, and as a client of peers. */
+    peerTls,
+    /** Where there are no files, certificates are made below the data folder. */
+    autoTls,
+  } as const;
+}
+
+/** Names may lead elsewhere tomorrow. */
+function checkBindUrls(urls: readonly PlainUrl[]): void {
+  const wrong = urls.find((url) => !isBindable(url));
+  if (wrong === undefined) return;
+  throw verifying(`expected IP in URL for binding (${wrong}). Write an address, or localhost`);
+}
+
+/** Words of zap; without one it is info. */
+function levelOf(word: string): LogLevel {
+  if (word === 'debug' || word === 'warn') return word;
+  return word === '' || word === 'info' ? 'info' : 'error';
+}
+
+function outputsOf(text: string): readonly string[] {
+  const usual = ['', 'default', 'systemd/journal'];
+  const words = text.split(',');
+  if (words.length > 1 && words.includes('default')) {
+    throw verifying('multi logoutput for "default" is not supported yet. Write stderr');
+  }
+  const outputs = words.map((one) => (usual.includes(one) ? 'stderr' : one));
+  return [...new Set(outputs)];
+}
+
+export function readInitialCluster(text: string): ReadonlyMap<string, readonly PlainUrl[]> {
+  try {
+    return parseInitialCluster(text);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : '';
+    throw new Refused(1, `error setting up initial cluster: ${why}`);
+  }
+}
+
+/** Throws Refused for conflicting bootstrap methods, or an invalid discovery URL. */
+export function checkBootstrapFlags(
+  given: ReadonlySet<string>,
+  config: { readonly discovery: string | undefined; readonly discoverySrv: string | undefined },
+): void {
+  const { discovery } = config;
+  const ways = [given.has('initial-cluster'), discovery, config.discoverySrv];
+  if (ways.filter((way) => way !== undefined && way !== false).length > 1) {
+    throw verifying(
+      'multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", ' +
+        '"discovery" or "discovery-srv"',
+    );
+  }
+  if (discovery !== undefined && !isHttpUrl(discovery)) {
+    throw verifying(
+      `-discovery=${discovery} is not a URL to ask: it has to be http://HOST[:PORT]/TOKEN or https`,
+    );
+  }
+}
+
+function isHttpUrl(text: string): boolean {
+  return /^https?:\/\/[^/]/.test(text) && URL.canParse(text);
+}
