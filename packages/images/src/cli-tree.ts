@@ -1,9 +1,8 @@
 // What the cli image holds of this installation: the compiled packages, the libraries they need when
 // they run, and what images are named by, so that `corral` in it finds the node image of this tree.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
-import { packageNames } from '@corral/kit';
-import { bundlers, filesBelow, isPackage } from './sources.js';
+import { dirname, join } from 'node:path';
+import { bundlers, filesBelow, isPackage, packagesOf } from './sources.js';
 import type { SourceFile } from './sources.js';
 
 export type TreeLink = { readonly path: string; readonly to: string };
@@ -12,10 +11,8 @@ type Lock = {
   readonly packages: Readonly<Record<string, LockEntry>>;
 };
 type LockEntry = {
-  readonly dev?: boolean;
-  readonly devOptional?: boolean;
+  readonly dependencies?: Readonly<Record<string, string>>;
   readonly link?: boolean;
-  readonly resolved?: string;
   readonly bin?: Readonly<Record<string, string>>;
 };
 
@@ -34,7 +31,9 @@ export function cliTree(folder: string): {
     files.push(...wantedBelow(folder, path));
   }
   const links: TreeLink[] = [];
-  for (const name of packageNames(folder)) {
+  const packages = packagesOf('cli', folder);
+  for (const name of packages) {
+    links.push({ path: `node_modules/@corral/${name}`, to: `../../packages/${name}` });
     for (const part of ['package.json', 'bin', 'dist']) {
       const path = `packages/${name}/${part}`;
       if (existsSync(join(folder, path))) files.push(...wantedBelow(folder, path));
@@ -45,20 +44,30 @@ export function cliTree(folder: string): {
       links.push({ path: `node_modules/.bin/${program}`, to });
     }
   }
-  for (const [path, entry] of Object.entries(lock.packages)) {
-    // Below a package too, where it wants another version than the rest.
-    if (!path.includes('node_modules/') || entry.dev === true || entry.devOptional === true)
-      continue;
-    if (entry.link === true) {
-      const up = '../'.repeat(path.split('/').length - 1);
-      if (/^packages\//.test(entry.resolved ?? '')) {
-        links.push({ path, to: `${up}${entry.resolved ?? ''}` });
-      }
-    } else if (existsSync(join(folder, path))) {
-      files.push(...wantedBelow(folder, path));
-    }
+  for (const path of librariesOf(packages, lock)) {
+    // Those that are nested in it are listed by themselves, if they are required.
+    files.push(
+      ...wantedBelow(folder, path).filter((file) => !file.path.startsWith(`${path}/node_modules/`)),
+    );
   }
   return { files, links };
+}
+
+/** The directories of the libraries that the packages require, directly or not. Optional ones are left out. */
+function librariesOf(packages: readonly string[], { packages: entries }: Lock): readonly string[] {
+  const found = new Set(packages.map((name) => `packages/${name}`));
+  // What is added meanwhile is visited, too.
+  for (const from of found) {
+    for (const name of Object.keys(entries[from]?.dependencies ?? {})) {
+      // As Node resolves it: in the nearest node_modules.
+      let above = from;
+      while (above !== '.' && !(join(above, 'node_modules', name) in entries))
+        above = dirname(above);
+      const path = join(above, 'node_modules', name);
+      if (entries[path]?.link !== true) found.add(path);
+    }
+  }
+  return [...found].filter((path) => path.includes('node_modules/')).sort();
 }
 
 /** The package has everything in `dist`. */

@@ -5,12 +5,12 @@ import { pipeline } from 'node:stream/promises';
 import { makeTemporary } from '@corral/kit/temporary';
 import type { Pack } from './tar.js';
 import { cliTree } from './cli-tree.js';
-import { hasInstallation, madeOnRoot, programsOf } from './names.js';
+import { hasInstallation, madeOnRoot } from './names.js';
 import type { ImageTarget } from './names.js';
 import type { Base } from './base.js';
 import type { NodeBinary } from './node-binary.js';
 import { buildError } from './room.js';
-import { contextFiles, dockerfileFor, filesBelow, isPackage } from './sources.js';
+import { contextFiles, dockerfileFor, filesBelow, isOfPrograms, isPackage } from './sources.js';
 import { startTool } from './tool.js';
 import type { Environment } from './tool.js';
 
@@ -81,7 +81,7 @@ export async function writeContext(
   for (const { path, bytes, mode } of contextFiles(target, folder)) put(path, bytes, mode);
   if (bundles !== undefined) {
     const isWanted = (path: string): boolean =>
-      programsOf(target).some((name) => path.startsWith(`${programsFolder}/${name}`));
+      isOfPrograms(target, path.slice(`${programsFolder}/`.length));
     for (const { path, bytes } of filesBelow(bundles, programsFolder, isWanted)) put(path, bytes);
   }
   if (hasInstallation(target)) {

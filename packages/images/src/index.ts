@@ -140,7 +140,7 @@ async function buildOne(builder: Builder, target: ImageTarget): Promise<BuiltIma
   }
   // What cannot work is found out before anything is made.
   const binary = base === undefined ? await readNodeBinary() : undefined;
-  const root = madeOnRoot(target) ? await rootFor(builder) : undefined;
+  const root = madeOnRoot(target) ? await rootFor(builder, target) : undefined;
   await checkRoom(engine, { makesRoot: root?.make !== undefined });
   const programs = programsOf(target);
   const bundle = (): Promise<Bundles> => bundlePrograms(programs, { folder, environment, signal });
@@ -170,14 +170,19 @@ async function buildOne(builder: Builder, target: ImageTarget): Promise<BuiltIma
   return { target, reference, id: image.Id, bytes: image.Size, cached: false };
 }
 
-/** The system that a node image is made on, and how to make it where it is not there. */
-async function rootFor({ engine, folder, options, base }: Builder): Promise<{
+/** The system that an image is made on, and how to make it where it is not there. */
+async function rootFor(
+  { engine, folder, options, base }: Builder,
+  target: ImageTarget,
+): Promise<{
   readonly reference: string;
   readonly make: (() => Promise<void>) | undefined;
 }> {
   const { environment, mirror, signal, onLine } = options;
-  const packages = debianPackages(folder);
-  const text = `${packages.length} packages and what they need`;
+  const packages = debianPackages(target, folder);
+  if (base !== undefined && packages.length === 0) return { reference: base.name, make: undefined };
+  const text =
+    packages.length === 0 ? 'a minimal system' : `${packages.length} packages and what they need`;
   const reference =
     base === undefined ? rootReference({ packages, mirror }) : rootOnBaseReference(packages, base);
   if ((await inspectImage(engine, reference)) !== undefined) return { reference, make: undefined };

@@ -21,11 +21,16 @@ export async function lacksMaker(
 ): Promise<boolean> {
   // A registry's image takes its packages elsewhere: that is no answer to somebody who names a mirror.
   if (how.mirror !== undefined) return false;
-  const onRoot = targets.filter(madeOnRoot);
-  const there = await Promise.all(onRoot.map((target) => inspectCurrent(engine, target)));
-  if (there.every((image) => image !== undefined)) return false;
-  const reference = rootReference({ packages: debianPackages(folder), mirror: undefined });
-  if ((await inspectImage(engine, reference)) !== undefined) return false;
+  const lacking = await Promise.all(
+    targets.filter(madeOnRoot).map(async (target) => {
+      if ((await inspectCurrent(engine, target)) !== undefined) return false;
+      const packages = debianPackages(target, folder);
+      return (
+        (await inspectImage(engine, rootReference({ packages, mirror: undefined }))) === undefined
+      );
+    }),
+  );
+  if (!lacking.includes(true)) return false;
   try {
     chooseMaker(how.environment, undefined, how.systemFolders);
     return false;

@@ -1,5 +1,6 @@
 // The images of Corral by name, their tags and their labels.
 import { componentImages, ownPrograms, programsAt } from '@corral/kit';
+import type { OwnProgram } from '@corral/kit';
 
 export const imageTargets = ['node', ...componentImages, 'cli', 'cluster'] as const;
 
@@ -19,7 +20,9 @@ export const rootName = 'root';
 /** An image holds them as one file each. */
 export function programsOf(target: ImageTarget): readonly string[] {
   if (target === 'node') return programsAt('everywhere');
-  return ownPrograms.flatMap((own) => ('image' in own && own.image === target ? [own.name] : []));
+  return ownPrograms.flatMap(({ name, image, aloneIn }: OwnProgram) =>
+    image === target || aloneIn === target ? [name] : [],
+  );
 }
 
 /** It has this installation itself. */
@@ -27,7 +30,7 @@ export function hasInstallation(target: ImageTarget): boolean {
   return target === 'cli' || target === 'cluster';
 }
 
-/** On the Debian of `packages.txt`; the others start from nothing, or from a base image. */
+/** On a Debian; the others start from nothing, or from a base image. */
 export function madeOnRoot(target: ImageTarget): boolean {
   return target === 'node' || target === 'cli';
 }

@@ -1,5 +1,5 @@
-// The Debian that a node image is made from, without a registry: mmdebstrap, else debootstrap, makes
-// it from a Debian mirror, and the engine takes it over as it comes. Named by what it is made of, so
+// The Debian that the node and cli images are made from, without a registry: mmdebstrap, else debootstrap,
+// makes it from a Debian mirror, and the engine takes it over as it comes. Named by what it is made of, so
 // that it is made once.
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -143,7 +143,7 @@ function startMmdebstrap(
   const words = [
     '--variant=minbase',
     '--format=tar',
-    `--include=${system.packages.join(',')}`,
+    ...included(system),
     ...exclude,
     // The image is written once and thrown away when that fails: no file need reach the disk.
     '--dpkgopt=force-unsafe-io',
@@ -152,6 +152,10 @@ function startMmdebstrap(
     ...(system.mirror === undefined ? [] : [system.mirror]),
   ];
   return startTool(maker(options, [`TMPDIR=${folder}`, program, ...words]), { takeStdout: true });
+}
+
+function included({ packages }: RootSystem): readonly string[] {
+  return packages.length === 0 ? [] : [`--include=${packages.join(',')}`];
 }
 
 /** Scripts of packages look for what Debian has, not for what a user put in front of it. */
@@ -169,7 +173,7 @@ async function startDebootstrap(
   mkdirSync(root);
   const words = [
     '--variant=minbase',
-    `--include=${system.packages.join(',')}`,
+    ...included(system),
     suite,
     root,
     system.mirror ?? defaultMirror,

@@ -58,6 +58,8 @@ export function contextFiles(target: ImageTarget, folder: string): readonly Sour
   }
   if (target === 'cli') return [];
   if (target === 'cluster') return [...filesBelow(docker, 'cluster'), clusterEntry(folder)];
+  // It is no server, and so has no health check.
+  if (target === 'cloudinit') return entries(target);
   return [...filesBelow(docker, 'component'), ...entries(target)];
 }
 
@@ -83,22 +85,30 @@ export function isPackage(folder: string): boolean {
 /** The code that an image of `target` is made of. */
 function codeFiles(target: ImageTarget, folder: string): readonly string[] {
   if (isPackage(folder)) {
-    return compiledFiles(folder, hasInstallation(target) ? 'dist' : 'dist/programs');
+    if (hasInstallation(target)) return compiledFiles(folder, 'dist');
+    return compiledFiles(folder, 'dist/programs').filter((path) =>
+      isOfPrograms(target, path.slice('dist/programs/'.length)),
+    );
   }
-  const programs = programsOf(target);
-  const own = ownPrograms.filter(({ name }) => hasInstallation(target) || programs.includes(name));
-  // The store's package starts those that are compiled.
-  const packages = [
-    ...(hasInstallation(target) ? ['cli', 'dashboard'] : ['kv-raft']),
-    ...own.map((one) => one.package),
-  ];
   return [
     ...bundlers,
     'package-lock.json',
-    ...withNeeds(packages, folder).flatMap((name) =>
-      compiledFiles(folder, `packages/${name}/dist`),
-    ),
+    ...packagesOf(target, folder).flatMap((name) => compiledFiles(folder, `packages/${name}/dist`)),
   ];
+}
+
+/** Whether a path in a directory of bundles belongs to a program of `target`. */
+export function isOfPrograms(target: ImageTarget, path: string): boolean {
+  return programsOf(target).some((name) => path === `${name}.mjs` || path.startsWith(`${name}/`));
+}
+
+/** The packages of a clone whose code is in an image of `target`; sorted. */
+export function packagesOf(target: ImageTarget, folder: string): readonly string[] {
+  const programs = programsOf(target);
+  // `corral` starts our programs on process nodes.
+  const own = ownPrograms.filter(({ name }) => hasInstallation(target) || programs.includes(name));
+  const tools = hasInstallation(target) ? ['cli', 'dashboard'] : [];
+  return withNeeds([...tools, ...own.map((one) => one.package)], folder);
 }
 
 /** Also the packages of ours that these depend on; sorted. */
@@ -116,8 +126,9 @@ function withNeeds(packages: readonly string[], folder: string): readonly string
   return [...found].sort();
 }
 
-/** Names of Debian packages that a node's system is made of. */
-export function debianPackages(folder: string): readonly string[] {
+/** The Debian packages that `target` needs beyond a minimal system, whose shell and utilities are enough for the cli. */
+export function debianPackages(target: ImageTarget, folder: string): readonly string[] {
+  if (target !== 'node') return [];
   const text = readFileSync(join(folder, 'docker', 'packages.txt'), 'utf8');
   return text.split('\n').filter((line) => line !== '');
 }

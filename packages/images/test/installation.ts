@@ -22,7 +22,8 @@ export function smallInstallation(): {
   const lock = {
     packages: {
       '': {},
-      'packages/cli': { bin: { corral: './bin/corral.js' } },
+      'packages/cli': { bin: { corral: './bin/corral.js' }, dependencies: { yaml: '1' } },
+      'packages/cloudinit': { dependencies: { yaml: '2' } },
       'node_modules/@corral/cli': { resolved: 'packages/cli', link: true },
       'node_modules/yaml': {},
       'node_modules/vitest': { dev: true },

@@ -11,7 +11,7 @@ import { clusterErrorOf } from './errors.js';
 import { FakeEngine } from './fake-engine.js';
 
 const folder = installationFolder();
-const system = rootReference({ packages: debianPackages(folder), mirror: undefined });
+const system = rootReference({ packages: debianPackages('node', folder), mirror: undefined });
 
 function emptyFolder(): string {
   const path = mkdtempSync(join(tmpdir(), 'corral-tools-'));
@@ -45,6 +45,8 @@ it('images that stand on nothing need none, and neither does one whose Debian is
 
   expect(await lacksMaker(fake.engine, ['etcd2'], folder, how)).toBe(false);
   expect(await lacksMaker(fake.engine, ['node'], folder, how)).toBe(false);
+  // Its Debian is another one.
+  expect(await lacksMaker(fake.engine, ['node', 'cli'], folder, how)).toBe(true);
 });
 
 it('without a tool a build asks a registry for its base, unless that is forbidden', async () => {

@@ -10,6 +10,8 @@ import { smallInstallation } from './installation.js';
 const hashes = (folder: string): readonly string[] =>
   imageTargets.map((target) => contentHash(target, folder));
 
+const withStore = ['node', 'etcd2', 'discovery-service', 'kv-raft', 'cli', 'cluster'] as const;
+
 /** The targets whose content a change makes another. */
 function changedBy(change: (put: (path: string, text: string) => void, folder: string) => void): {
   readonly targets: readonly ImageTarget[];
@@ -47,13 +49,18 @@ describe('the content that names an image', () => {
   });
 
   it.each<[string, string, readonly ImageTarget[]]>([
-    ['a program of the store', 'packages/raft/dist/index.js', imageTargets],
-    ['a file below a package', 'packages/kv-raft/dist/disk/wal.js', imageTargets],
+    ['a program of the store', 'packages/raft/dist/index.js', withStore],
+    ['a file below a package', 'packages/kv-raft/dist/disk/wal.js', withStore],
+    [
+      'the proxy',
+      'packages/proxy/dist/index.js',
+      ['node', 'etcd2', 'discovery-service', 'proxy', 'kv-raft', 'cli', 'cluster'],
+    ],
     ['fleet', 'packages/fleet/dist/index.js', ['node', 'cli', 'cluster']],
     [
       'a component of its own',
       'packages/cloudinit/dist/index.js',
-      ['node', 'coreos-cloudinit', 'cli', 'cluster'],
+      ['node', 'coreos-cloudinit', 'cloudinit', 'cli', 'cluster'],
     ],
     ['the harness', 'packages/cluster/dist/index.js', ['cli', 'cluster']],
     ['a file of the node', 'docker/node/etc/motd', ['node']],
@@ -62,7 +69,7 @@ describe('the content that names an image', () => {
     [
       'the health check',
       'docker/component/usr/lib/corral/health.mjs',
-      ['etcd2', 'discovery-service', 'coreos-cloudinit'],
+      ['etcd2', 'discovery-service', 'coreos-cloudinit', 'proxy', 'kv-raft'],
     ],
   ])('changes with %s, where that is in the image', (_what, path, targets) => {
     const changed = changedBy((put) => put(path, '{"packages":{}}\n'));
@@ -140,7 +147,7 @@ describe('what images are made of', () => {
   });
 
   it('names packages, one a line', () => {
-    const packages = debianPackages(installationFolder());
+    const packages = debianPackages('node', installationFolder());
 
     expect(packages).toContain('systemd-sysv');
     expect(packages.every((name) => /^[a-z0-9][a-z0-9+.-]+$/.test(name))).toBe(true);

@@ -4,3 +4,4 @@ export type { ProxyOptions, RunningProxy } from './proxy.js';
 export { ProxyError } from './directory.js';
 export { findPeers, runProxy } from './run-proxy.js';
 export type { RunOptions } from './run-proxy.js';
+export { etcdProxy } from './config.js';

@@ -33,7 +33,7 @@ export type Flag = {
 };
 
 export type Program = {
-  readonly name: 'etcd' | 'etcd2';
+  readonly name: 'etcd' | 'etcd2' | 'etcd-proxy';
   /** That of the server which it stands for. */
   readonly version: string;
   /** The etcd whose behavior clients see where 2.3 and 3.6 differ. */
@@ -54,7 +54,7 @@ export function variableOf(name: string): string {
 /** The text behind a message about a wrong flag. */
 export function usageText({ name }: Program): string {
   return `usage: ${name} [flags]
-       start an etcd server
+       start an etcd ${name === 'etcd-proxy' ? 'proxy' : 'server'}
 
        ${name} --version
        show the version

@@ -34,7 +34,9 @@ export function readFlags<Config>(
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
     if (error.code === 0) return exit(0, error.message);
-    return exit(error.code, '', error.message);
+    // etcd2 keeps the wording of etcd 2.3, which was called etcd.
+    const command = program.name === 'etcd2' ? 'etcd' : program.name;
+    return exit(error.code, '', error.message.replace("'etcd --help'", `'${command} --help'`));
   }
 }
 

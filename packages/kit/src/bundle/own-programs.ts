@@ -21,7 +21,7 @@ export type OwnProgram = {
   readonly main: string;
   /**
    * Process nodes have some under names that commands of the machine have as well. Some are for the image of a
-   * component alone: elsewhere `corral` has the same. An installation has some that nodes lack, where the name
+   * component alone: elsewhere `corral` or `etcd2` has the same. An installation has some that nodes lack, where the name
    * means a program of the machine.
    */
   readonly place: 'everywhere' | 'installation' | 'process nodes' | 'component image';
@@ -29,6 +29,8 @@ export type OwnProgram = {
   readonly isCompiled?: boolean;
   /** The image of a component that has it, too: a target of docker/Dockerfile. */
   readonly image?: string;
+  /** Where `image` has other programs too: a second image, which has this one alone. */
+  readonly aloneIn?: string;
   /** How `corral dev` treats it; absent where that cannot put it into a cluster. */
   readonly dev?: {
     readonly name: string;
@@ -48,6 +50,7 @@ export const ownPrograms = [
     place: 'everywhere',
     isCompiled: true,
     image: 'etcd2',
+    aloneIn: 'kv-raft',
     dev: {
       name: 'kv-raft',
       renewal: { by: 'unit', unit: 'etcd2.service', end: 'stop' },
@@ -99,6 +102,7 @@ export const ownPrograms = [
     place: 'everywhere',
     isCompiled: true,
     image: 'coreos-cloudinit',
+    aloneIn: 'cloudinit',
     dev: { name: 'cloudinit', renewal: { by: 'boot' }, isLibrary: true },
   },
   {
@@ -108,6 +112,7 @@ export const ownPrograms = [
     place: 'component image',
     image: 'coreos-cloudinit',
   },
+  { name: 'etcd-proxy', package: 'proxy', main: 'main', place: 'component image', image: 'proxy' },
   {
     name: 'etcdctl',
     package: 'etcd-client',
@@ -179,11 +184,12 @@ export function programsAt(...places: readonly OwnProgram['place'][]): readonly 
   return ownPrograms.flatMap(({ name, place }) => (places.includes(place) ? [name] : []));
 }
 
-type ComponentImage = Extract<(typeof ownPrograms)[number], { readonly image: string }>['image'];
+type Named<Key extends string> = Extract<(typeof ownPrograms)[number], Record<Key, string>>[Key];
 
 /** Images of single components, in the order of the table. */
-export const componentImages: readonly ComponentImage[] = [
+export const componentImages: readonly (Named<'image'> | Named<'aloneIn'>)[] = [
   ...new Set(ownPrograms.flatMap((own) => ('image' in own ? [own.image] : []))),
+  ...ownPrograms.flatMap((own) => ('aloneIn' in own ? [own.aloneIn] : [])),
 ];
 
 /** The parts that a component has in it, as a user may call it: "kv-raft (proxy, raft, store)". */

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import type Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { writers } from '@corral/export';
-import { buildImages, findNodeImage, removeImages } from '@corral/images';
+import { buildImages, removeImages } from '@corral/images';
 import type { BuiltImage } from '@corral/images';
 import { findTool, poll, systemClock } from '@corral/kit';
 import { makeAuthority, opensslFound, tellNotTested } from '@corral/kit/testing';
@@ -20,7 +20,6 @@ import { temporaryFolder } from '../../support/folder.js';
 import { engineHere } from './engine-here.js';
 
 const engine = await engineHere();
-const hasNodes = engine !== undefined && (await findNodeImage(engine)) !== undefined;
 const minutes = 60_000;
 const compose = findTool('docker-compose', process.env, []);
 if (engine !== undefined && compose === undefined) {
@@ -82,9 +81,7 @@ describe.runIf(engine !== undefined)('a component image', () => {
     built.find((one) => one.target === target)?.reference ?? 'not built';
 
   beforeAll(async () => {
-    const bare = ['etcd2', 'discovery-service', 'coreos-cloudinit'] as const;
-    // Made on the Debian of the nodes, which is not made here.
-    const targets = hasNodes ? [...bare, 'cli' as const] : bare;
+    const targets = ['etcd2', 'discovery-service', 'coreos-cloudinit'] as const;
     built = await buildImages(engine!, { targets, environment: process.env });
   }, 5 * minutes);
 
@@ -240,21 +237,6 @@ describe.runIf(engine !== undefined)('a component image', () => {
     for await (const piece of written) tar += String(piece);
     expect(tar).toContain('I am 10.0.0.1');
   });
-
-  it.runIf(hasNodes && engine.address.startsWith('unix://'))(
-    'cli asks the engine whose socket it is given',
-    { timeout: minutes },
-    async () => {
-      const socket = engine!.address.slice('unix://'.length);
-      const HostConfig = { Binds: [`${socket}:/var/run/docker.sock`] };
-      await using run = await start(image('cli'), ['image', 'ls', '-o', 'name'], { HostConfig });
-
-      const { code, log } = await ended(run);
-
-      expect(code, log).toBe(0);
-      expect(log).toContain(image('cli'));
-    },
-  );
 
   it('is not built again while its content is the same', async () => {
     const again = await buildImages(engine!, { targets: ['etcd2'], environment: process.env });

@@ -1,0 +1,4 @@
+#!/usr/bin/env node
+import { requireNode } from '@corral/kit/needed-node';
+requireNode();
+await import('../dist/main.js');

@@ -1,0 +1,158 @@
+// The command line of etcd-proxy: the flags and ETCD_* variables of etcd2 that concern a proxy.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  Refused,
+  checkBootstrapFlags,
+  readDataDir,
+  readFlags,
+  readInitialCluster,
+  readListening,
+  readLogging,
+  settingsIn,
+} from '@corral/server-kit';
+import type {
+  Collected,
+  Environment,
+  Flag,
+  FlagKind,
+  FlagsResult,
+  Program,
+} from '@corral/server-kit';
+import { peersFile } from './directory.js';
+import { proxyFlags, readProxy } from './flags.js';
+
+type Row = readonly [name: string, kind: FlagKind, fallback: string, help: string];
+
+function group(title: string, rows: readonly Row[]): readonly Flag[] {
+  return rows.map(([name, kind, fallback, help]) => ({ name, kind, fallback, help, group: title }));
+}
+
+/** Accepted, so that members and proxies can share one set of settings. */
+const memberFlags = (
+  [
+    ['advertise-client-urls', 'urls'],
+    ['listen-peer-urls', 'urls'],
+    ['initial-advertise-peer-urls', 'urls'],
+    ['initial-cluster-state', 'text'],
+    ['initial-cluster-token', 'text'],
+    ['discovery-fallback', 'text'],
+    ['heartbeat-interval', 'number'],
+    ['election-timeout', 'number'],
+    ['snapshot-count', 'number'],
+    ['peer-client-cert-auth', 'boolean'],
+    ['enable-v3', 'boolean'],
+  ] as const
+).map(([name, kind]): Flag => ({
+  name,
+  kind,
+  fallback: '',
+  help: 'as in etcd2',
+  group: 'member',
+  idle: 'only members use it',
+}));
+
+export const etcdProxy: Program = {
+  name: 'etcd-proxy',
+  version: '2.3.8',
+  flags: [
+    ...group('clustering', [
+      ['initial-cluster', 'text', '', 'peer URLs of the members as NAME=URL, comma separated'],
+      [
+        'discovery',
+        'text',
+        '',
+        'discovery URL of the cluster; waits until the cluster is complete',
+      ],
+      ['discovery-proxy', 'text', '', 'HTTP proxy for the discovery service'],
+      ['discovery-srv', 'text', '', 'DNS domain whose SRV records are the members'],
+    ]),
+    ...proxyFlags.map((flag) =>
+      flag.name === 'proxy'
+        ? { ...flag, fallback: 'on', help: 'readonly or on', choices: ['readonly', 'on'] }
+        : flag,
+    ),
+    ...group('proxy', [
+      [
+        'listen-client-urls',
+        'urls',
+        'http://localhost:2379,http://localhost:4001',
+        'URLs to listen on for clients',
+      ],
+      ['data-dir', 'text', '', 'directory that remembers the members (default NAME.etcd)'],
+      ['name', 'text', 'default', 'names the default data directory'],
+    ]),
+    ...group('security', [
+      ['cert-file', 'text', '', 'certificate for clients'],
+      ['key-file', 'text', '', 'key for clients'],
+      ['client-cert-auth', 'boolean', 'false', 'require client certificates'],
+      ['trusted-ca-file', 'text', '', 'CA of client certificates'],
+      ['ca-file', 'text', '', 'deprecated: trusted-ca-file and client-cert-auth in one'],
+      ['peer-cert-file', 'text', '', 'certificate to present to members'],
+      ['peer-key-file', 'text', '', 'key of that certificate'],
+      ['peer-trusted-ca-file', 'text', '', 'CA of member certificates'],
+      ['peer-ca-file', 'text', '', 'deprecated: peer-trusted-ca-file'],
+    ]),
+    ...group('logging', [
+      ['debug', 'boolean', 'false', 'log at debug level'],
+      ['log-package-levels', 'text', '', 'levels by package: etcdmain=WARNING'],
+    ]),
+    ...memberFlags,
+    ...group('version', [['version', 'boolean', 'false', 'print the version and exit']]),
+  ],
+  refused: [],
+  ignored: [],
+  legacyAddresses: new Map(),
+};
+
+export type ProxyConfig = Readonly<ReturnType<typeof convert>>;
+
+/** The configuration, or the text and exit code for help, the version and invalid flags. */
+export function readProxyConfig(
+  words: readonly string[],
+  environment: Environment,
+): FlagsResult<ProxyConfig> {
+  return readFlags({ program: etcdProxy, words, environment }, (collected) => {
+    const config = convert(collected);
+    checkBootstrapFlags(collected.given, config);
+    checkStart(config);
+    return config;
+  });
+}
+
+function convert(collected: Collected) {
+  const settings = settingsIn(collected);
+  const { text, optional } = settings;
+  const warnings = [...collected.warnings];
+  return {
+    name: text('name'),
+    dataDir: readDataDir(settings, warnings),
+    ...readLogging(settings, warnings),
+    ...readListening(settings, etcdProxy, warnings),
+    ...readProxy(settings),
+    initialCluster: readInitialCluster(text('initial-cluster')),
+    initialAdvertisePeerUrls: [],
+    discovery: optional('discovery'),
+    discoveryProxy: optional('discovery-proxy'),
+    discoverySrv: optional('discovery-srv'),
+    discoverySrvName: undefined,
+    warnings,
+    notices: collected.notices,
+  };
+}
+
+/** etcd2 would start as a member in the first case, and wait for one on localhost in the second. */
+function checkStart({ dataDir, initialCluster, discovery, discoverySrv }: ProxyConfig): void {
+  if (existsSync(join(dataDir, 'member'))) {
+    throw new Refused(
+      1,
+      `${dataDir} is the data directory of a member. Give the proxy another -data-dir`,
+    );
+  }
+  const hasCluster = initialCluster.size > 0 || (discovery ?? discoverySrv) !== undefined;
+  if (hasCluster || existsSync(peersFile(dataDir))) return;
+  throw new Refused(
+    1,
+    'no cluster to forward to. Set one of -initial-cluster NAME=http://HOST:2380, -discovery URL and -discovery-srv DOMAIN',
+  );
+}

@@ -1,0 +1,14 @@
+// The etcd-proxy process: what `etcd2 --proxy on` does, without the store. The entry point of the proxy image.
+import { beginProcess, configOrExit } from '@corral/server-kit';
+import { readProxyConfig } from './config.js';
+import { findPeers, runProxy } from './run-proxy.js';
+
+const config = configOrExit(readProxyConfig(process.argv.slice(2), process.env));
+const { server, context } = beginProcess(config);
+const options = { ...context, config };
+try {
+  const proxy = await runProxy(options, await findPeers(options));
+  server.started(() => proxy.close());
+} catch (error) {
+  if (!server.signal.aborted) server.fail(error);
+}

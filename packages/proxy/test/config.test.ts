@@ -1,0 +1,73 @@
+// The flags and variables of etcd-proxy.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { readProxyConfig } from '../src/config.js';
+import { tempDir } from './support/world.js';
+
+const cluster = ['-initial-cluster', 'n1=http://127.0.0.1:1'];
+
+it('reads flags before variables, and is a read-write proxy by default', () => {
+  const environment = {
+    ETCD_DISCOVERY: 'http://127.0.0.1:1/token',
+    ETCD_PROXY_FAILURE_WAIT: '7',
+    ETCD_PROXY_DIAL_TIMEOUT: '8',
+  };
+
+  expect(readProxyConfig(['--proxy-dial-timeout=9'], environment)).toMatchObject({
+    config: {
+      proxy: 'on',
+      discovery: 'http://127.0.0.1:1/token',
+      proxyFailureWaitMs: 7,
+      proxyDialTimeoutMs: 9,
+    },
+  });
+  expect(readProxyConfig([...cluster, '-proxy', 'readonly'], {})).toMatchObject({
+    config: { proxy: 'readonly' },
+  });
+});
+
+it("accepts a member's flag, and logs that it has no effect", () => {
+  const read = readProxyConfig([...cluster, '-election-timeout', '500'], {});
+
+  expect(read).toMatchObject({
+    config: { notices: ['-election-timeout=500 changes nothing: only members use it'] },
+  });
+});
+
+it.each([
+  [[], 1, /^no cluster to forward to\. Set one of -initial-cluster/],
+  [
+    [...cluster, '-proxy', 'off'],
+    2,
+    /Choose one of readonly, on\nusage: etcd-proxy .*\n +start an etcd proxy/,
+  ],
+  [[...cluster, '-discovery-srv', 'a.test'], 1, /multiple discovery.* See 'etcd-proxy --help'/],
+  [['-discovery', 'token'], 1, /-discovery=token is not a URL/],
+  [['-initial-cluster', 'n1=n1:2380'], 1, /URL scheme must be http or https/],
+  [['-discovry', 'x'], 2, /Did you mean -discovery\?/],
+  [[...cluster, '-listen-client-urls', 'https://127.0.0.1:1'], 1, /cannot listen on TLS/],
+])('refuses %j', (words, code, message) => {
+  expect(readProxyConfig([...words, '-data-dir', tempDir()], {})).toMatchObject({
+    code,
+    stderr: expect.stringMatching(message) as string,
+  });
+});
+
+it('needs no cluster when its data directory remembers one', () => {
+  const dataDir = tempDir();
+  mkdirSync(join(dataDir, 'proxy'));
+  writeFileSync(join(dataDir, 'proxy/cluster'), '{"PeerURLs":["http://127.0.0.1:1"]}');
+
+  expect(readProxyConfig(['-data-dir', dataDir], {}).kind).toBe('config');
+});
+
+it("refuses a member's data directory, where neither could start afterwards", () => {
+  const dataDir = tempDir();
+  mkdirSync(join(dataDir, 'member'));
+
+  expect(readProxyConfig([...cluster, '-data-dir', dataDir], {})).toMatchObject({
+    code: 1,
+    stderr: `${dataDir} is the data directory of a member. Give the proxy another -data-dir\n`,
+  });
+});
