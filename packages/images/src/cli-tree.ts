@@ -77,6 +77,9 @@ function packageTree(folder: string): ReturnType<typeof cliTree> {
     path: `node_modules/.bin/${name}`,
     to: `../../dist/bin/${name}`,
   }));
+  // The commands of a release archive run the Node beside them.
+  const node = 'node/bin/node';
+  if (existsSync(join(folder, node))) links.push({ path: node, to: '/usr/bin/node' });
   return { files, links };
 }
 

@@ -1,9 +1,10 @@
 // What the cli image holds is enough to run: of every library the file that a program gets.
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { expect, it } from 'vitest';
 import { cliTree } from '../src/cli-tree.js';
+import { smallInstallation } from './installation.js';
 
 const root = join(import.meta.dirname, '../../..');
 
@@ -24,4 +25,16 @@ it('has the entry of each library that it takes along', () => {
 
   expect(libraries.length).toBeGreaterThan(50);
   expect(missing).toEqual([]);
+});
+
+it("leads the commands of a release archive, which run the archive's Node, to the image's", () => {
+  using archive = smallInstallation();
+  rmSync(join(archive.folder, 'tools'), { recursive: true });
+  archive.put('dist/bin/corral', '#!/bin/sh\n');
+  archive.put('node/bin/node', 'binary');
+
+  const { files, links } = cliTree(archive.folder);
+
+  expect(links).toContainEqual({ path: 'node/bin/node', to: '/usr/bin/node' });
+  expect(files.map(({ path }) => path)).not.toContain('node/bin/node');
 });
