@@ -1,5 +1,9 @@
 // The images of single packages: what they hold, and a cluster that is made of nothing else.
 import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { request } from 'node:http';
+import type { IncomingMessage } from 'node:http';
+import { text as readText } from 'node:stream/consumers';
 import { createContainer, createNetwork } from '@corral/images/engine';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { engineForImages, filesOf, useImages } from '../support/images.js';
@@ -199,12 +203,20 @@ class Service {
     this.#url = `http://127.0.0.1:${ports[`${this.#port}/tcp`]?.[0]?.HostPort ?? ''}`;
   }
 
-  async text(path: string, init?: RequestInit): Promise<string> {
-    return (await fetch(this.#url + path, { ...init, signal: AbortSignal.timeout(20_000) })).text();
+  /** Not fetch(): its first request hangs if the engine accepts and closes it before the server listens. */
+  async text(path: string, form?: string): Promise<string> {
+    const sent = request(this.#url + path, {
+      method: form === undefined ? 'GET' : 'PUT',
+      headers: { 'Content-Type': 'application/x-www-form-urlencoded' },
+      agent: false,
+      signal: AbortSignal.timeout(20_000),
+    });
+    const [response] = (await once(sent.end(form), 'response')) as [IncomingMessage];
+    return readText(response);
   }
 
   put(key: string, value: string): Promise<string> {
-    return this.#value(key, { method: 'PUT', body: new URLSearchParams({ value }) });
+    return this.#value(key, `value=${value}`);
   }
 
   /** No quorum read: a member responds from its own copy. */
@@ -213,8 +225,8 @@ class Service {
   }
 
   /** The value, or else the whole response. */
-  async #value(key: string, init?: RequestInit): Promise<string> {
-    const text = await this.text(`/v2/keys/${key}`, init);
+  async #value(key: string, form?: string): Promise<string> {
+    const text = await this.text(`/v2/keys/${key}`, form);
     return /"value":"(\w+)"/.exec(text)?.[1] ?? text;
   }
 
