@@ -8,4 +8,4 @@ cd "$(dirname "$0")/.."
 exec docker run --rm --init --privileged --cgroupns=host --volume /var/lib/docker \
   --volume "$PWD:$PWD" --workdir "$PWD" \
   --env GIT_CONFIG_COUNT=1 --env GIT_CONFIG_KEY_0=safe.directory --env "GIT_CONFIG_VALUE_0=$PWD" \
-  node:20.20.2-bookworm "$@"
+  node:24.24.0-bookworm "$@"

@@ -63,7 +63,7 @@ export type BuildOptions = {
   /** An image with Node and apt to start from, instead of a Debian made here. */
   readonly base?: string | undefined;
   /**
-   * True fetches the base image first (node:20-bookworm-slim unless named), false never asks a registry.
+   * True fetches the base image first (node:24-bookworm-slim unless named), false never asks a registry.
    * Left out, one is asked where this machine has nothing that makes a Debian.
    */
   readonly pull?: boolean | undefined;

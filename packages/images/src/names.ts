@@ -12,7 +12,7 @@ export const contentLabel = 'io.corral.image.content';
 export const baseLabel = 'io.corral.image.base';
 
 /** What `--pull` fetches when no base image is named. */
-export const defaultBase = 'node:20-bookworm-slim';
+export const defaultBase = 'node:24-bookworm-slim';
 
 /** The bare Debian that a node image is made from has this name beside those of the targets. */
 export const rootName = 'root';

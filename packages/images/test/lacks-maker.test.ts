@@ -63,7 +63,7 @@ it('without a tool a build asks a registry for its base, unless that is forbidde
   const asked = await clusterErrorOf(() => buildImages(fake.engine, how));
   const forbidden = await clusterErrorOf(() => buildImages(fake.engine, { ...how, pull: false }));
 
-  expect(asked.message).toBe(`cannot pull node:20-bookworm-slim: ${unreachable}`);
+  expect(asked.message).toBe(`cannot pull node:24-bookworm-slim: ${unreachable}`);
   expect(forbidden.message).toContain('neither mmdebstrap nor debootstrap is on this machine');
   expect(fake.words.filter((words) => words.startsWith('POST'))).toHaveLength(1);
 });

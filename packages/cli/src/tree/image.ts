@@ -21,7 +21,7 @@ export function addImages(program: Command, context: Context): void {
         .option('--base <image>', 'build on this image, which has Node and apt')
         .option(
           '--pull',
-          'fetch the base image first (node:20-bookworm-slim unless --base names it)',
+          'fetch the base image first (node:24-bookworm-slim unless --base names it)',
         )
         .option('--no-pull', 'ask no registry, whatever is missing'),
     ),
