@@ -153,7 +153,9 @@ async function onOwnNetwork() {
   const created: Promise<Container>[] = [];
   onTestFinished(async () => {
     await Promise.allSettled(
-      created.map(async (one) => (await one).remove({ force: true, v: true })),
+      created.map(async (one) => {
+        await (await one).remove({ force: true, v: true });
+      }),
     );
     await network.remove();
   });
