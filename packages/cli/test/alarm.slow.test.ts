@@ -12,7 +12,9 @@ it('status and wait name the alarm of a full store, and the commands of status c
   const corral = (line: string) =>
     inProcess(line.split(' '), { home, environment: { CORRAL_NAME: name } });
   const status = async () => JSON.parse((await corral('status -o json')).stdout) as ClusterStatus;
-  onTestFinished(async () => void (await corral(`down ${name}`)));
+  onTestFinished(async () => {
+    await corral(`down ${name}`);
+  });
   await corral(`up ${name} --workers 0 --set quota-backend-bytes=1000000`);
   const [url = ''] = (await status()).nodes[0]!.doorUrls!;
   const body = JSON.stringify({ key: btoa('k'), value: btoa('v'.repeat(300_000)) });

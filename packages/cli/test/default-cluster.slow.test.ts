@@ -208,6 +208,14 @@ describe('the default cluster', () => {
       .toMatchObject({ state: 'healthy', otherMembers: [{ learner: true }] });
     const [pupil] = (await status()).otherMembers!;
     await succeed(`etcdctl --user root:pw member remove ${pupil!.id}`, v3);
+
+    // With v2 authentication on as well, the root of one API does not get past the other.
+    await send(`${url}/v2/auth/users/root`, 'PUT', { user: 'root', password: 'other' });
+    expect(await send(`${url}/v2/auth/enable`, 'PUT')).toMatch(/^200/);
+    for (const user of ['root:pw', 'root:other']) {
+      expect(await send(`${url}${member}`, 'DELETE', undefined, user)).toMatch(/^401/);
+    }
+    await send(`${url}/v2/auth/enable`, 'DELETE', undefined, 'root:other');
     await succeed('etcdctl --user root:pw auth disable', v3);
   });
 });

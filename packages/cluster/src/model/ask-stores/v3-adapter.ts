@@ -134,7 +134,7 @@ async function postAs(
   const login = await post(url, 'auth/authenticate', { name, password }, timeoutMs);
   const isOff = login?.body.includes('authentication is not enabled') === true;
   if (login?.status !== 200 && !isOff) return login;
-  const { token } = JSON.parse(login?.body ?? '{}') as { readonly token?: string };
+  const { token } = JSON.parse(login.body) as { readonly token?: string };
   return post(url, path, message, timeoutMs, token);
 }
 
