@@ -119,7 +119,11 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
     {
       remedies:
         missing.length === 0
-          ? [status.alarms === undefined ? `corral fault heal --all${flag}` : `corral status${flag}`]
+          ? [
+              status.alarms === undefined
+                ? `corral fault heal --all${flag}`
+                : `corral status${flag}`,
+            ]
           : bringBack(missing, cluster.name),
     },
   );
