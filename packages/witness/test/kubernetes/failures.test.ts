@@ -214,13 +214,15 @@ describe.each([
     sendEvent('b', '6');
     const got = await text(body);
     const old = await ask('GET', `${url}?watch=1&resourceVersion=5`);
+    // Read at once: on Node 24 an HTTP/2 stream that has closed can no longer be read.
+    const refusal = kind === 'watch-expired' ? await text(old.body) : '';
     const fresh = await ask('GET', `${url}?watch=1&resourceVersion=6`);
 
     expect(got.match(/"name":"\w"/g)).toEqual(['"name":"a"']);
     expect(heard.map((line) => /Version=(\d)/.exec(line)?.[1])).toEqual(versions);
     if (kind === 'watch-expired') {
       const object = { code: 410, reason: 'Expired', message: 'too old resource version: 5 (6)' };
-      expect(JSON.parse(await text(old.body))).toMatchObject({ type: 'ERROR', object });
+      expect(JSON.parse(refusal)).toMatchObject({ type: 'ERROR', object });
     }
     for (const watch of [old, fresh]) watch.body.destroy();
   });
