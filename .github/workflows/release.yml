@@ -19,7 +19,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24.18.0
+          node-version: 24.24.0
       - run: npm ci
       - run: tools/publish.sh archives
         env:
@@ -37,7 +37,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24.18.0
+          node-version: 24.24.0
       - run: npm ci
       - run: tools/publish.sh image
         env:
@@ -66,6 +66,6 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           # Trusted publishing needs npm 11.5.1, which Node 20 and 22 do not bring.
-          node-version: 24.18.0
+          node-version: 24.24.0
       - run: npm ci
       - run: tools/publish.sh package

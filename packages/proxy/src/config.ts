@@ -55,6 +55,7 @@ const memberFlags = (
 export const etcdProxy: Program = {
   name: 'etcd-proxy',
   version: '2.3.8',
+  defaults: '2.3',
   flags: [
     ...group('clustering', [
       ['initial-cluster', 'text', '', 'peer URLs of the members as NAME=URL, comma separated'],
