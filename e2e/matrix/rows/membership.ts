@@ -2,12 +2,9 @@
 import { errorMessage, systemClock } from '@corral/kit';
 import { isCode } from '@corral/cluster/errors';
 import { TreeCopy } from '../../support/tree-copy.js';
-import { centralConfig } from '../means/cloud-config.js';
 import { Turns } from '../means/turns.js';
 import { failures, longestGapMs } from './latency.js';
 import type { Row } from './row.js';
-
-const strict = centralConfig({ service: ['Environment=ETCD_STRICT_RECONFIG_CHECK=true'] });
 
 export const membership: readonly Row[] = [
   {
@@ -21,8 +18,9 @@ export const membership: readonly Row[] = [
       const { cluster, world } = stage;
       const [, dead = ''] = await stage.names();
       await stage.kill(dead);
-      await cluster.addNode('central');
+      // In this order: etcd adds no fourth member beside two that run.
       await cluster.removeNode(dead);
+      await cluster.addNode('central');
       await world.healthy();
       const { name: leader } = await world.leader();
       await cluster.removeNode(leader);
@@ -46,8 +44,6 @@ export const membership: readonly Row[] = [
     needsCorral: true,
     fault: 'members are added that never come, one after another',
     promise: 'refused before it costs the quorum; once they are removed all is as before',
-    // etcd 2.3 looks only when it is told to.
-    cluster: { cloudConfigs: { central: strict } },
     async run(stage) {
       const load = await stage.load();
       const client = await stage.world.client();
