@@ -1,6 +1,6 @@
 // The health check of the component images: node health.mjs etcd2|etcd-proxy|discovery-service [PATH]. It finds out
 // from the first process where that listens, and asks there. Exit 0 when it is well, 1 otherwise. A member
-// is well at /health when it can write, and at /version as soon as it answers. A proxy forwards both to a member.
+// is well at /health when it can write, and at /debug/member as soon as it answers. A proxy forwards both to a member.
 import { readFileSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
