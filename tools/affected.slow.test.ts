@@ -168,6 +168,18 @@ describe('the project graph', () => {
     expect(ownPrograms.filter((program) => !known.has(program.package))).toEqual([]);
   });
 
+  it('lists all packages of the store in the input "store-program"', () => {
+    const nxJson = readFileSync(join(root, 'nx.json'), 'utf8');
+    const [, listed = ''] =
+      /"store-program": \[\s*"\{workspaceRoot\}\/packages\/\{(.*?)\}/.exec(nxJson) ?? [];
+    // Its readers depend on these anyway.
+    const known = new Set([...listed.split(','), ...closureOf('etcd-client')]);
+
+    expect(
+      [...closureOf('kv-raft')].filter((name) => name in graph.nodes && !known.has(name)),
+    ).toEqual([]);
+  });
+
   it.each([
     ['packages/proxy/src/index.ts', ['packages/kv-raft', 'e2e'], ['packages/raft']],
     // Their tests start the store, which depends on them.

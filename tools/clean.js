@@ -1,7 +1,9 @@
 // Removes build output of our own packages only (never below node_modules).
 import { readdirSync, rmSync } from 'node:fs';
 
-for (const name of readdirSync('packages').filter((entry) => entry !== 'README.md')) {
+for (const entry of readdirSync('packages', { withFileTypes: true })) {
+  if (entry.isFile()) continue;
+  const { name } = entry;
   rmSync(`packages/${name}/dist`, { recursive: true, force: true });
   rmSync(`packages/${name}/dist-test`, { recursive: true, force: true });
 }

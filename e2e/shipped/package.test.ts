@@ -1,9 +1,8 @@
 // The package as a project gets it that is not Corral's: packed here, installed into an empty folder beside
 // nothing but vitest, TypeScript and Node's types.
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { mkdir, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises';
-import { basename, dirname, join, relative } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { chooseRuntime } from '@corral/cluster';
 import { tellNotTested } from '@corral/kit/testing';
@@ -62,7 +61,6 @@ it('is installed whole, and serves a test, a strict compiler and its own command
       .filter((name) => !name.endsWith('.js'))
       .map((name) => runOnOldNodes(join(project, 'node_modules/.bin', name), ['--version'])),
   );
-  const dead = await deadEnds(shipped);
   const checked = await node('node_modules/typescript/bin/tsc').catch((error: unknown) => error);
   // They mostly wait.
   const words = ['run', '--exclude', 'examples/**', '--maxWorkers', '4'];
@@ -93,7 +91,6 @@ it('is installed whole, and serves a test, a strict compiler and its own command
   expect(removedOne).toMatchObject({
     stderr: expect.stringContaining(`fix     cp -rn ${shipped}/examples .\n`) as string,
   });
-  expect(dead).toEqual([]);
   expect(refusals.length).toBeGreaterThan(10);
   for (const { stderr, right } of refusals.flat()) expect(stderr).toBe(right);
   expect(tested).toEqual({
@@ -127,25 +124,6 @@ async function installInto(folder: string) {
     await symlink(join(clone, 'node_modules', name), place);
   }
   return { npm, project };
-}
-
-/** Links of the shipped pages, and files that they name, which were not shipped. */
-async function deadEnds(shipped: string): Promise<readonly string[]> {
-  const names = await readdir(shipped, { recursive: true });
-  const pages = names.filter((name) => name.endsWith('.md')).map((name) => join(shipped, name));
-  const ends = pages.map(async (page) => {
-    const text = await readFile(page, 'utf8');
-    const links = [...text.matchAll(/\]\((?!https?:)([^)#\s]+)/g)].map(([, link = '']) =>
-      join(dirname(page), link),
-    );
-    const examples = [...text.matchAll(/(?<![\w/])examples\/[\w./@-]*\w/g)].map(([name]) =>
-      join(shipped, name),
-    );
-    return [...links, ...examples]
-      .filter((path) => !existsSync(path))
-      .map((path) => `${relative(shipped, page)}: ${relative(shipped, path)}`);
-  });
-  return (await Promise.all(ends)).flat();
 }
 
 /** By the name of the test file: `passed`, or why not. */

@@ -25,9 +25,16 @@ export function useImages<Target extends ImageTarget>(
 ): (target: Target) => string {
   const references = new Map<ImageTarget, string>();
   const names: string[] = [];
+  /** By repository, the image that was `latest`: a build takes that tag from the user's own. */
+  const latest = new Map<string, string>();
   beforeAll(async () => {
     // One by one, so that a failed build leaves none of the earlier ones behind.
     for (const target of targets) {
+      const repo = `corral/${target}`;
+      const [before] = await engine.docker.listImages({
+        filters: { reference: [`${repo}:latest`] },
+      });
+      if (before !== undefined) latest.set(repo, before.Id);
       for (const { reference, cached } of await buildImages(engine, {
         targets: [target],
         pull: false,
@@ -38,6 +45,7 @@ export function useImages<Target extends ImageTarget>(
     }
   }, 600_000);
   afterAll(async () => {
+    for (const [repo, id] of latest) await engine.docker.getImage(id).tag({ repo, tag: 'latest' });
     if (names.length > 0) await removeImages(engine, { names });
   });
   return (target) => references.get(target) ?? `${target} was not built`;

@@ -28,7 +28,7 @@ function group(title: string, rows: readonly Row[]): readonly Flag[] {
   return rows.map(([name, kind, fallback, help]) => ({ name, kind, fallback, help, group: title }));
 }
 
-/** Accepted, so that members and proxies can share one set of settings. */
+/** The usual flags of members are accepted, since members and proxies often get the same command line. */
 const memberFlags = (
   [
     ['advertise-client-urls', 'urls'],
@@ -41,7 +41,9 @@ const memberFlags = (
     ['election-timeout', 'number'],
     ['snapshot-count', 'number'],
     ['peer-client-cert-auth', 'boolean'],
+    ['strict-reconfig-check', 'boolean'],
     ['enable-v3', 'boolean'],
+    ['defaults', 'text'],
   ] as const
 ).map(([name, kind]): Flag => ({
   name,

@@ -3,13 +3,13 @@
 import { existsSync, readdirSync, watch } from 'node:fs';
 import type { FSWatcher } from 'node:fs';
 import { join } from 'node:path';
+import { packageNames } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
 
 /** The folders with the sources of a tree. */
 export function sourceFolders(tree: string): readonly string[] {
-  const packages = join(tree, 'packages');
-  return readdirSync(packages)
-    .map((name) => join(packages, name, 'src'))
+  return packageNames(tree)
+    .map((name) => join(tree, 'packages', name, 'src'))
     .filter((folder) => existsSync(folder));
 }
 

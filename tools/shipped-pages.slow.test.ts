@@ -1,0 +1,32 @@
+// The pages in the npm package link only to files that it ships. This is here and not in e2e/shipped, so that a change of
+// any page runs it.
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, it } from 'vitest';
+
+const root = join(import.meta.dirname, '..');
+
+it('ships every file that a shipped page links to, and every example that it names', () => {
+  const args = ['pack', '--dry-run', '--json', '--ignore-scripts'];
+  const output = execFileSync('npm', args, { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 26 });
+  const [{ files }] = JSON.parse(output) as [{ readonly files: readonly { path: string }[] }];
+  const shipped = files.map(({ path }) => path);
+  const isShipped = (path: string): boolean =>
+    shipped.some((one) => one === path || one.startsWith(join(path, '/')));
+  const pages = shipped.filter((path) => path.endsWith('.md'));
+
+  const dead = pages.flatMap((page) => {
+    const text = readFileSync(join(root, page), 'utf8');
+    const links = [...text.matchAll(/\]\((?!https?:)([^)#\s]+)/g)].map(([, link = '']) =>
+      join(dirname(page), link),
+    );
+    const examples = text.match(/(?<![\w/])examples\/[\w./@-]*\w/g) ?? [];
+    return [...links, ...examples]
+      .filter((path) => !isShipped(path))
+      .map((path) => `${page}: ${path}`);
+  });
+
+  expect(pages).toContain('README.md');
+  expect(dead).toEqual([]);
+});
