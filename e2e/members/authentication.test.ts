@@ -19,6 +19,7 @@ function etcdctl(line: string, options?: RunOptions): Promise<Ran> {
   return cluster.run(['corral', 'etcdctl', ...limits, ...words], options);
 }
 
+const onV2 = { variables: { ETCDCTL_API: '2' } };
 const onV3 = { variables: { ETCDCTL_API: '3' } };
 const printed = (stdout: string): Ran => ({ code: 0, stdout, stderr: '' });
 
@@ -87,7 +88,10 @@ describe("the sequence of etcd's authentication guide", () => {
   });
 
   it('protects v3 keys at every address', async () => {
-    await expectRefused('get foo', /^Error: {2}v3 API: etcdserver: user name is empty\n$/);
+    await expectRefused(
+      'get foo',
+      /^Error: {2}v3 API: etcdserver: user name is empty\nIn the v2 API: 100: Key not found .*\n$/,
+    );
     await expectRefused('put foo other', 'user name is empty');
     await expectRefused('--user=user0:123 get foo1', 'permission denied');
     await expectRefused('--user=user0:wrong get foo', 'authentication failed');
@@ -153,4 +157,25 @@ describe('authentication in v3 alone', () => {
       await addAndRemove('--user root:pw', urls);
     },
   );
+});
+
+describe('authentication in one API after the other', () => {
+  it('names the keys of guests, and what v3 leaves open', async () => {
+    await etcdctl('--user root:pw auth disable', onV3);
+    await etcdctl('role grant guest --path /pub/* --read', onV2);
+
+    const { code, stderr } = await etcdctl('auth enable', onV2);
+
+    expect(code).toBe(0);
+    expect(stderr).toMatch(/all keys of the v3 API stay open.* Members can be changed through v3/);
+    expect(stderr).toContain('stay open through the role guest: /pub/* (read).');
+  });
+
+  it('still warns of guests when their role takes a password to read', async () => {
+    const { code, stderr } = await etcdctl('auth enable', onV3);
+
+    expect(code).toBe(0);
+    expect(stderr).toMatch(/^corral: the v2 keys of the role guest stay open/);
+    expect(stderr).toMatch(/ETCDCTL_API=2 corral etcdctl.* -u root role get guest\n/);
+  });
 });

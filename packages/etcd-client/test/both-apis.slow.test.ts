@@ -96,7 +96,9 @@ describe.concurrent.for(withBoth)('on %s with both APIs', (program) => {
     expect(await shell.ok('ETCDCTL_USER=bob:secret get /app/a')).toBe('/app/a\n1\n');
     expect(await shell.run('get /app/a')).toMatchObject({
       code: 4,
-      stderr: matching(/v3 API: .*user name is empty/),
+      stderr: matching(
+        /^Error: {2}v3 API: .*user name is empty\nIn the v2 API: 100: Key not found \(\/app\/a\) \[\d+\]\n$/,
+      ),
     });
 
     await shell.ok('--user root:pw role revoke app --path /app/* --write');
@@ -148,6 +150,65 @@ describe.concurrent('on a server with both APIs', () => {
     await shell.ok('role revoke app --path /app/* --read', 'role revoke-permission app a c');
     expect(await shell.ok(`${v3} role get app`)).toBe('Role app\nKV Read:\nKV Write:\n');
     expect((await shell.run('role revoke-permission app a')).stderr).toContain('is not granted');
+  });
+
+  it('a v2 grant changes only the v3 range with the slash, and a revoke all that match', async (context) => {
+    const shell = await shellOn(ourEtcd, context);
+    await shell.ok('role add r', 'role grant-permission r read  --prefix');
+    await shell.ok('role grant-permission r read app/ --prefix');
+    await shell.ok('role grant r --path /* --write', 'role grant r --path /app/* --write');
+
+    const writes = 'KV Write:\n\t[/, 0) (prefix /)\n\t[/app/, /app0) (prefix /app/)\n';
+    expect(await shell.ok(`${v3} role get r`)).toContain(writes);
+    await shell.ok(
+      'role revoke r --path /* --readwrite',
+      'role revoke r --path /app/* --readwrite',
+    );
+    expect(await shell.ok(`${v3} role get r`)).toBe('Role r\nKV Read:\nKV Write:\n');
+  });
+
+  it('v2 keeps an access while any v3 range with its pattern gives it', async (context) => {
+    const shell = await shellOn(ourEtcd, context);
+    const inV2After = (line: string): Promise<string> => shell.ok(line, `${v2} role get r`);
+    const readWrite = 'Role: r\nKV Read:\n\t/x/*\nKV Write:\n\t/x/*\n';
+    const readOnly = 'Role: r\nKV Read:\n\t/x/*\nKV Write:\n';
+    await shell.ok('role add r', 'role grant-permission r readwrite /x/ --prefix');
+
+    expect(await inV2After('role grant-permission r read x/ --prefix')).toBe(readWrite);
+    expect(await inV2After('role revoke-permission r /x/ --prefix')).toBe(readOnly);
+    expect((await shell.run('role revoke-permission r /x/ --prefix')).code).toBe(1);
+    expect(await inV2After('role revoke-permission r x/ --prefix')).not.toContain('/x/*');
+  });
+
+  it('user add leaves a user of the other API alone', async (context) => {
+    const shell = await shellOn(ourEtcd, context);
+    await shell.ok(`${v3} user add carol:orig`, `${v3} user add svc --no-password`);
+    await shell.ok(`${v2} user add root:orig`);
+
+    for (const [user, rest, api] of [
+      ['carol', ':other', 'v3'],
+      ['svc', ':other', 'v3'],
+      ['root', ' --new-user-password other', 'v2'],
+    ] as const) {
+      expect(await shell.run(`user add ${user}${rest}`)).toEqual({
+        code: 0,
+        stdout: `User ${user} created\n`,
+        stderr: `Warning: not applied to the ${api} API: it already has a user ${user}, whose password was not changed\n`,
+      });
+    }
+    await shell.run('auth enable');
+    await shell.ok(`${v3} --user carol:orig user get carol`, `${v2} -u root:orig user list`);
+  });
+
+  it('auth enable in v2 alone says that v3 can change members', async (context) => {
+    const shell = await shellOn(ourEtcd, context);
+    await shell.ok(`${v2} user add root:pw`);
+
+    expect((await shell.run('auth enable')).stderr).toMatch(
+      /v3 API stay open: it has no user root\. Members can be changed through v3 without a password/,
+    );
+    const [id = '', , , peerUrl = ''] = (await shell.ok(`${v3} member list`)).split(', ');
+    await shell.ok(`${v3} member update ${id} --peer-urls=${peerUrl}`);
   });
 
   it('a deleted role is taken from its users, and guests get nothing from v3', async (context) => {

@@ -5,8 +5,9 @@ import type { EtcdClientOptions } from '../client.js';
 import { errorText } from '../command-line/error-text.js';
 import type { Io } from '../command-line/io.js';
 import { ClientError } from '../errors.js';
+import { skipped } from './accounts.js';
 import type { Accounts, Change, Grant, Outcome } from './accounts.js';
-import { gatewayWarning, guestWarning, openWarning } from './open-keys.js';
+import { gatewayWarning, v2Warnings, v3Warnings } from './open-keys.js';
 import { V2Accounts } from './v2-accounts.js';
 import { V3Accounts } from './v3-accounts.js';
 
@@ -34,12 +35,14 @@ export class BothAccounts implements Disposable {
    */
   async change<T>(change: Change, request: () => Promise<T>): Promise<T | undefined> {
     const [own, other] = [this.#own, this.#other];
-    // No transaction spans both APIs. Checking first leaves only a fault between two requests to split them.
+    // No transaction spans both APIs. Checking first keeps a refusal from splitting them, but a fault between the
+    // requests or a concurrent command still can.
     await own.checkAccess();
     const hasOther = await this.#checkOther();
     // Read now: afterwards it takes credentials.
     const hasGuest = change.kind === 'enable' && (own === this.#v2 || hasOther);
-    const guest = hasGuest ? await this.#v2.guestGrants() : [];
+    const guest = hasGuest ? await this.#v2.guestPermissions() : undefined;
+    const clash = hasOther ? await this.#nameClash(change) : undefined;
 
     let result: T | undefined;
     let conflict: { readonly error: unknown } | undefined;
@@ -52,22 +55,20 @@ export class BothAccounts implements Disposable {
       conflict = { error };
     }
     const outcomes = new Map<Accounts, Outcome>();
-    if (hasOther) outcomes.set(other, await this.#applyToOther(change, conflict === undefined));
+    if (hasOther) {
+      const isOwnChanged = conflict === undefined;
+      outcomes.set(other, clash ?? (await this.#applyToOther(change, isOwnChanged)));
+    }
     if (conflict !== undefined) {
       if (outcomes.get(other)?.changed !== true) throw conflict.error;
-      outcomes.set(own, await own.apply(change));
+      outcomes.set(own, await own.apply(await this.#remainderOf(change)));
     }
-    for (const [{ api }, { skipped }] of outcomes) {
-      if (skipped === undefined) continue;
-      this.#warn(
-        change.kind === 'enable'
-          ? openWarning(api, skipped)
-          : `not applied to the ${api} API: ${skipped}`,
-      );
+    if (change.kind === 'enable') this.#warnOfOpenKeys(outcomes, guest);
+    else {
+      for (const [{ api }, { skipped: why }] of outcomes) {
+        if (why !== undefined) this.#warn(`not applied to the ${api} API: ${why}`);
+      }
     }
-    if (change.kind === 'enable' && this.#v3.lacksGateway) this.#warn(gatewayWarning);
-    const isV2Skipped = outcomes.get(this.#v2)?.skipped !== undefined;
-    if (guest.length > 0 && !isV2Skipped) this.#warn(guestWarning(guest));
     return result;
   }
 
@@ -121,10 +122,35 @@ export class BothAccounts implements Disposable {
     }
   }
 
+  /** A user whom only the other API has may be someone else, so `user add` must not replace that password. */
+  async #nameClash(change: Change): Promise<Outcome | undefined> {
+    if (change.kind !== 'add user') return undefined;
+    const { user } = change;
+    if (!(await this.#other.users()).includes(user)) return undefined;
+    if ((await this.#own.users()).includes(user)) return undefined;
+    return skipped(`it already has a user ${user}, whose password was not changed`);
+  }
+
+  /** What is left to do after the own request. A v3 command changes one range, and others may share its v2 pattern. */
+  async #remainderOf(change: Change): Promise<Change> {
+    const isOfRange = change.kind === 'set permission' && this.#own === this.#v3;
+    return isOfRange ? this.#v3.keepingHeld(change) : change;
+  }
+
+  /** `guest` is undefined when the server lacks the v2 API. */
+  #warnOfOpenKeys(outcomes: ReadonlyMap<Accounts, Outcome>, guest: Permissions | undefined): void {
+    const warnings = [
+      ...v3Warnings(outcomes.get(this.#v3)?.skipped),
+      ...(this.#v3.lacksGateway ? [gatewayWarning] : []),
+      ...(guest === undefined ? [] : v2Warnings(outcomes.get(this.#v2)?.skipped, guest)),
+    ];
+    for (const warning of warnings) this.#warn(warning);
+  }
+
   async #applyToOther(change: Change, isOwnChanged: boolean): Promise<Outcome> {
     const [own, other] = [this.#own, this.#other];
     try {
-      return await other.apply(change);
+      return await other.apply(await this.#remainderOf(change));
     } catch (error) {
       const state = `The ${own.api} API ${isOwnChanged ? 'has the change' : 'was not changed'}.`;
       const advice =

@@ -1,29 +1,127 @@
 // What `auth enable` says about keys that still need no password.
+import { failures } from '@corral/etcd3';
 import { shellWord } from '@corral/kit';
-import type { Accounts, Grant } from './accounts.js';
+import type { Permissions } from '../auth.js';
+import type { CallOptions } from '../client.js';
+import { errorText } from '../command-line/error-text.js';
+import type { EtcdClient } from '../etcd-client.js';
+import { isEtcd3Failure } from '../v3/errors.js';
+import type { Etcd3Client } from '../v3/etcd3-client.js';
+import { guestName } from './accounts.js';
+import type { Accounts } from './accounts.js';
+import { isUnserved, statusOf } from './served.js';
+
+type Api = Accounts['api'];
+
+/** The command line that runs etcdctl in one API, for suggested commands. */
+type Launcher = (api: Api) => string;
+
+const plain: Launcher = (api) => `ETCDCTL_API=${api.slice(1)} etcdctl`;
 
 export const gatewayWarning =
   'v3 keys may stay open: the JSON gateway of the server is off, so that API was not changed';
 
-/** Authentication could not be enabled in this API. */
-export function openWarning(api: Accounts['api'], why: string): string {
-  const add = `ETCDCTL_API=${api.slice(1)} etcdctl`;
-  return (
-    `all keys of the ${api} API stay open: ${why}. To protect them:\n` +
-    `  ${add} user add root && ${add} auth enable`
-  );
+const allKeys: Permissions = { read: ['/*'], write: ['/*'] };
+const noKeys: Permissions = { read: [], write: [] };
+
+/** What requests without credentials may do in v2 once authentication is enabled. */
+export async function guestPermissions(
+  { auth }: EtcdClient,
+  limits: CallOptions = {},
+): Promise<Permissions> {
+  try {
+    return (await auth.role(guestName, limits)).permissions;
+  } catch (error) {
+    if (statusOf(error) !== 404) throw error;
+    // Enabling creates the role.
+    return (await auth.isEnabled(limits)) ? noKeys : allKeys;
+  }
 }
 
-export function guestWarning(grants: readonly Grant[]): string {
-  const patterns = [...new Set(grants.map(({ text }) => text))].map((pattern) => {
-    const accesses = grants.filter(({ text }) => text === pattern).map(({ access }) => access);
-    return { pattern, accesses };
-  });
-  const open = patterns.map(({ pattern, accesses }) => `${pattern} (${accesses.join(', ')})`);
-  const commands = patterns.map(
+/** `why` authentication is off in v2, if it is. `guest` is undefined when that role cannot be read. */
+export function v2Warnings(
+  why: string | undefined,
+  guest: Permissions | undefined,
+  launcher?: Launcher,
+): readonly string[] {
+  const asRoot = `${launcher?.('v2') ?? 'etcdctl'} -u root`;
+  const open = entriesOf(guest ?? allKeys);
+  const revokes = open.map(
     ({ pattern, accesses }) =>
-      `\n  etcdctl -u root role revoke guest --path ${shellWord(pattern)} --${accesses.join('')}`,
+      `${asRoot} role revoke guest --path ${shellWord(pattern)} --${accesses.join('')}`,
   );
-  const what = `these v2 keys stay open through the role guest: ${open.join(', ')}`;
-  return `${what}. To protect them:${commands.join('')}`;
+  if (why !== undefined) {
+    const commands = [...enabling('v2', launcher), ...revokes];
+    return [advice(`all keys of the v2 API stay open: ${why}`, commands)];
+  }
+  if (guest === undefined) {
+    const what = 'the v2 keys of the role guest stay open: all keys, unless you changed that role';
+    return [`${what}. To list them:\n  ${asRoot} role get guest\n${protection(revokes)}`];
+  }
+  if (open.length === 0) return [];
+  const keys = open.map(({ pattern, accesses }) => `${pattern} (${accesses.join(', ')})`);
+  return [advice(`these v2 keys stay open through the role guest: ${keys.join(', ')}`, revokes)];
+}
+
+/** `why` authentication is off in v3, if it is. */
+export function v3Warnings(why: string | undefined, launcher?: Launcher): readonly string[] {
+  if (why === undefined) return [];
+  const members = 'Members can be changed through v3 without a password, as in etcd 3.4';
+  const what = `all keys of the v3 API stay open: ${why}. ${members}`;
+  return [advice(what, enabling('v3', launcher))];
+}
+
+/**
+ * The warnings for an `auth enable` in `api` alone. Call it before that command, which makes the roles of v2 unreadable
+ * for these clients without credentials.
+ */
+export async function openKeyWarnings(
+  api: Api,
+  clients: { readonly v2: EtcdClient; readonly v3: Etcd3Client | undefined },
+  etcdctl: string,
+): Promise<readonly string[]> {
+  const launcher: Launcher = (one) => `ETCDCTL_API=${one.slice(1)} ${etcdctl}`;
+  const why = 'ETCDCTL_API is set';
+  const ofV2 = async (): Promise<readonly string[]> => {
+    if (await clients.v2.auth.isEnabled()) return v2Warnings(undefined, undefined, launcher);
+    return v2Warnings(api === 'v2' ? undefined : why, await guestPermissions(clients.v2), launcher);
+  };
+  const ofV3 = async (): Promise<readonly string[]> => {
+    if (api === 'v3' || clients.v3 === undefined) return [];
+    await clients.v3.get('health');
+    return v3Warnings(why, launcher);
+  };
+  const warnings = await Promise.all([
+    ofV2().catch((error: unknown) => uncheckedWarnings('v2', error)),
+    ofV3().catch((error: unknown) => uncheckedWarnings('v3', error)),
+  ]);
+  return warnings.flat();
+}
+
+/** An API that is not served, or asks for a user, has no open keys. */
+function uncheckedWarnings(api: Api, error: unknown): readonly string[] {
+  if (isUnserved(error) || statusOf(error) === 404) return [];
+  if (isEtcd3Failure(error, failures.emptyUserName)) return [];
+  return [`${api} keys may stay open: could not check that API: ${errorText(error)}`];
+}
+
+function entriesOf(
+  permissions: Permissions,
+): readonly { readonly pattern: string; readonly accesses: readonly string[] }[] {
+  return [...new Set([...permissions.read, ...permissions.write])].map((pattern) => ({
+    pattern,
+    accesses: (['read', 'write'] as const).filter((one) => permissions[one].includes(pattern)),
+  }));
+}
+
+function enabling(api: Api, launcher = plain): readonly string[] {
+  return [`${launcher(api)} user add root`, `${launcher(api)} auth enable`];
+}
+
+function advice(what: string, commands: readonly string[]): string {
+  return `${what}. ${protection(commands)}`;
+}
+
+function protection(commands: readonly string[]): string {
+  return ['To protect them:', ...commands].join('\n  ');
 }

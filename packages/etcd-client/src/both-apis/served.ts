@@ -30,3 +30,8 @@ export function isUnserved(error: unknown): boolean {
   const attempts = (error.details['attempts'] ?? []) as readonly Attempt[];
   return attempts.some(({ lacksApi }) => lacksApi === true);
 }
+
+/** The HTTP status with which the v2 API refused a request. */
+export function statusOf(error: unknown): unknown {
+  return error instanceof ClientError ? error.details['status'] : undefined;
+}

@@ -1,11 +1,13 @@
 // The accounts of the v2 API.
+import type { Permissions } from '../auth.js';
 import type { CallOptions, EtcdClientOptions } from '../client.js';
-import { ClientError, isEtcdError } from '../errors.js';
+import { isEtcdError } from '../errors.js';
 import { EtcdClient } from '../etcd-client.js';
 import { changed, guestName, rootName, skipped, unchanged, unlessMissing } from './accounts.js';
 import type { Accounts, Change, Grant, Outcome } from './accounts.js';
 import type { PermissionChange, RolesChange } from './accounts.js';
-import { isUnserved } from './served.js';
+import { guestPermissions } from './open-keys.js';
+import { isUnserved, statusOf } from './served.js';
 
 const accesses = ['read', 'write'] as const;
 
@@ -115,12 +117,8 @@ export class V2Accounts implements Accounts {
     return held.includes(true) && held.includes(false);
   }
 
-  /** What requests without credentials may do once authentication is enabled. */
-  async guestGrants(): Promise<readonly Grant[]> {
-    const grants = await unlessMissing(this, this.grantsOf(guestName));
-    if (grants !== undefined || (await this.isEnabled())) return grants ?? [];
-    // Enabling creates the role with these.
-    return accesses.map((access) => ({ access, text: '/*', pattern: '/*' }));
+  guestPermissions(): Promise<Permissions> {
+    return guestPermissions(this.#client, this.#limits);
   }
 
   close(): void {
@@ -181,10 +179,6 @@ export class V2Accounts implements Accounts {
     const done = request.then(() => changed);
     return (await unlessMissing(this, done)) ?? unchanged;
   }
-}
-
-function statusOf(error: unknown): unknown {
-  return error instanceof ClientError ? error.details['status'] : undefined;
 }
 
 /** A name is the last segment of a URL path. */

@@ -72,7 +72,7 @@ export class V3Accounts implements Accounts {
         // v2 has refused it, and v3 would accept it.
         if (change.password === '') return unchanged;
         const request = { name: change.user, password: change.password };
-        // In v2, adding a user who exists changes the password.
+        // In v2, adding a user who exists changes the password. v3 follows for a user whom both have.
         const exists = (await this.users()).includes(change.user);
         if (exists) await caller.call('userChangePassword', request, limits);
         else if (change.kind === 'set password') return skipped(`it has no user ${change.user}`);
@@ -139,6 +139,16 @@ export class V3Accounts implements Accounts {
     );
   }
 
+  /** `change` without revoking an access that a range with the same pattern still gives. */
+  async keepingHeld(change: PermissionChange): Promise<PermissionChange> {
+    const grants = (await unlessMissing(this, this.grantsOf(change.role))) ?? [];
+    const wanted = (access: Grant['access']): boolean | undefined => {
+      const isHeld = grants.some((one) => one.access === access && one.pattern === change.pattern);
+      return change[access] === false && isHeld ? undefined : change[access];
+    };
+    return { ...change, read: wanted('read'), write: wanted('write') };
+  }
+
   close(): void {
     this.#caller.close();
   }
@@ -171,9 +181,14 @@ export class V3Accounts implements Accounts {
     const found = await unlessMissing(this, caller.call('roleGet', { role }, limits));
     const isGrant = wanted.read === true || wanted.write === true;
     if (found === undefined) return isGrant ? skipped(`it has no role ${role}`) : unchanged;
-    // "app/" and "/app/" have the same pattern, and revoking it has to close both.
-    const held = found.perm.filter((one) => patternOf(one) === pattern);
-    const ranges = held.length > 0 ? held : [{ ...rangeOfPattern(pattern), permType: undefined }];
+    const exact = rangeOfPattern(pattern);
+    // "app/" and "/app/" have the same pattern. A revoke has to close both, but a grant must not widen the other.
+    const held = found.perm.filter((one) =>
+      isGrant
+        ? one.key === exact.key && one.rangeEnd === exact.rangeEnd
+        : patternOf(one) === pattern,
+    );
+    const ranges = held.length > 0 ? held : [{ ...exact, permType: undefined }];
     let outcome = unchanged;
     for (const { key, rangeEnd, permType: before } of ranges) {
       const permType = permTypeOf(

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import type { KeyResponse } from '../answers.js';
 import { errorText } from '../command-line/error-text.js';
-import { isEtcdError } from '../errors.js';
+import { EtcdApiError, isEtcdError } from '../errors.js';
 import type { SetOptions } from '../keys.js';
 import { readNumber } from './flags.js';
 import { renderListing, renderResponse, renderSimple } from './output.js';
@@ -86,10 +86,11 @@ function isForBothApis({ isFree, form, parsed }: CommandContext): boolean {
 
 /** A key that v2 lacks, or does not show to this user, may be one of v3. */
 async function isPrintedFromV3(context: CommandContext, error: unknown): Promise<boolean> {
+  if (!isForBothApis(context) || !(error instanceof EtcdApiError)) return false;
   const isMissing = isEtcdError(error, 100);
-  if (!isForBothApis(context) || !(isMissing || isEtcdError(error, 110))) return false;
+  if (!isMissing && !isEtcdError(error, 110)) return false;
   const { printFromV3 } = await import('./v3-keys.js');
-  const printed = printFromV3(context, context.parsed.words[0] ?? '');
+  const printed = printFromV3(context, context.parsed.words[0] ?? '', error);
   // When both APIs refuse, one refusal is enough.
   return isMissing ? printed : printed.catch(() => false);
 }

@@ -1,16 +1,29 @@
 // The v3 side of `get` and `watch`, which look at the keys of both APIs while ETCDCTL_API is unset.
+import { failures } from '@corral/etcd3';
 import { isUnserved, reportsV3 } from '../both-apis/served.js';
 import { bytesOf } from '../command-line/bytes.js';
 import { errorText } from '../command-line/error-text.js';
+import type { EtcdApiError } from '../errors.js';
 import { displayOf } from '../etcdctl3/display.js';
 import { watchAnswer } from '../etcdctl3/watch.js';
 import { Etcd3Caller } from '../v3/caller.js';
+import { isEtcd3Failure } from '../v3/errors.js';
 import { watchResponses } from '../v3/watch.js';
 import { EtcdctlExit, otherApiOptions } from './context.js';
 import type { CommandContext } from './context.js';
 
+const accessRefusals = [
+  failures.emptyUserName,
+  failures.authenticationFailed,
+  failures.permissionDenied,
+];
+
 /** Prints the key in the format of v3; false when that API does not have it. Rejects when that is unknown. */
-export async function printFromV3(context: CommandContext, key: string): Promise<boolean> {
+export async function printFromV3(
+  context: CommandContext,
+  key: string,
+  inV2: EtcdApiError,
+): Promise<boolean> {
   const { signal, stdout } = context;
   const { print, pair } = displayOf('simple', false, stdout);
   try {
@@ -20,7 +33,10 @@ export async function printFromV3(context: CommandContext, key: string): Promise
     if (found !== undefined) print(pair(found));
     return found !== undefined;
   } catch (error) {
-    throw new EtcdctlExit(4, `Error:  v3 API: ${errorText(error)}\n`);
+    // Scripts of v2 run without credentials for v3, and match the text of v2.
+    const isRefused = accessRefusals.some((refusal) => isEtcd3Failure(error, refusal));
+    const ofV2 = isRefused ? `In the v2 API: ${inV2.message} [${inV2.index}]\n` : '';
+    throw new EtcdctlExit(4, `Error:  v3 API: ${errorText(error)}\n${ofV2}`);
   }
 }
 

@@ -4,14 +4,17 @@ import {
   checkServesV3,
   explainMissing,
   leadsIntoNode,
+  nameFlag,
   nodeEngineVariable,
   outerDockerHost,
   outerEngineVariable,
   requireApi,
   runOnMachine,
+  servesV3,
   urlsForClients,
 } from '@corral/cluster';
 import type { Cluster, NodeStatus } from '@corral/cluster';
+import { openKeyWarnings } from '@corral/etcd-client/open-keys';
 import { apiOf, needsNoStore } from '@corral/etcd-client/which-api';
 import { ClusterError, shellWord, withMarks } from '@corral/kit';
 import type { Context } from '../../context/context.js';
@@ -19,7 +22,6 @@ import { tell } from '../../context/context.js';
 import { formerExceptions, newExceptions } from '../../context/proxies.js';
 import type { CommonOptions } from '../../options/forms.js';
 import { clusterAmong, oneOf, openCluster } from '../../options/options.js';
-import { explainOpenKeys } from './open-keys.js';
 import { explainApi } from './other-api.js';
 import type { StatusView } from '../../render/status.js';
 import { viewOf } from '../../view/report.js';
@@ -46,12 +48,26 @@ export async function runEtcdctl(
     ...given,
     ...withMarks({ ETCDCTL_ENDPOINTS: centralNodes(view).flatMap(urlForClients).join(',') }),
   };
+  const warnings = chosen === undefined ? [] : await warningsOf(cluster, words, api);
   context.signal.throwIfAborted();
   const code = await cluster.runHere(['etcdctl', ...words], context.ends, environment);
   if (code !== 0) await explainFailure(cluster, context);
   await explainApi(cluster, words, { api, code }, context);
-  if (code === 0 && chosen !== undefined) await explainOpenKeys(cluster, words, api, context);
+  if (code === 0) for (const warning of warnings) tell(context, `corral: ${warning}\n`);
   return code;
+}
+
+/** With ETCDCTL_API set, etcdctl itself says nothing about the keys that `auth enable` leaves open. */
+async function warningsOf(
+  cluster: Cluster,
+  words: readonly string[],
+  api: '2' | '3',
+): Promise<readonly string[]> {
+  if (!words.some((word, at) => word === 'auth' && words[at + 1] === 'enable')) return [];
+  const limits = { timeoutMs: 2_000 };
+  await using v2 = await cluster.client(limits);
+  await using v3 = servesV3(cluster.plan) ? await cluster.etcd3(limits) : undefined;
+  return await openKeyWarnings(`v${api}`, { v2, v3 }, `corral etcdctl${nameFlag(cluster.name)}`);
 }
 
 /** Throws ClusterError E_FAILED. */
