@@ -1,4 +1,5 @@
 // How an engine asks the store of a node whether it is well. The images have no shell. Pure.
+import { memberProbePath } from '@corral/kit';
 import type { ExportedCluster } from './exported-cluster.js';
 import { clientPort, membersOf } from './store-settings.js';
 import { tlsFolder, tlsNames } from './tls-names.js';
@@ -10,7 +11,7 @@ import { tlsFolder, tlsNames } from './tls-names.js';
 export function healthCheck(cluster: ExportedCluster, of: 'quorum' | 'process'): readonly string[] {
   if (cluster.store.kind === 'corral') {
     // Any other request may wait for the member's first quorum.
-    const path = of === 'quorum' ? [] : ['/debug/member'];
+    const path = of === 'quorum' ? [] : [memberProbePath];
     return ['CMD', '/usr/bin/node', '/usr/lib/corral/health.mjs', 'etcd2', ...path];
   }
   const [first] = membersOf(cluster);

@@ -77,6 +77,8 @@ export { resetConnection } from './net/reset.js';
 export { refusalOfVisit } from './net/visitors.js';
 export type { Visit } from './net/visitors.js';
 export { Connections, ownDescriptors } from './net/connections.js';
+export { memberProbePath, parseMemberProbe } from './net/member-probe.js';
+export type { MemberProbe } from './net/member-probe.js';
 export { memoryConnection } from './net/memory-connection.js';
 export { Protocols } from './net/protocols.js';
 export type { TakeHttp2 } from './net/protocols.js';

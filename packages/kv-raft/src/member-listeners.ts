@@ -8,11 +8,12 @@ import {
   errorMessage,
   ownDescriptors,
   systemErrorCode,
+  memberProbePath,
 } from '@corral/kit';
 import type { Clock, Dialling, TlsFiles } from '@corral/kit';
 import { listenAddress, openClientTls, openPeerTls } from '@corral/server-kit';
 import { ClientListeners } from './api/listeners.js';
-import { answerProbe, probePath } from './api/probe.js';
+import { answerProbe } from './api/probe.js';
 import { sendPlain } from './api/v2/reply.js';
 import type { StartOptions } from './bootstrap/start-options.js';
 import type { ServerConfig } from './config/config.js';
@@ -101,7 +102,7 @@ export async function bindListeners(
     },
     serveProbes({ server: { backend }, v3 }) {
       const web = webClients ?? clients;
-      web.serveEarly(probePath, (_request, response) =>
+      web.serveEarly(memberProbePath, (_request, response) =>
         answerProbe({ backend, v3: v3?.routes, serves: web.isServing }, response),
       );
     },

@@ -1,11 +1,9 @@
-// GET /debug/member: a member's state for Corral's status and health checks. It needs no quorum, no password and
-// neither API, so it tells a member that holds its clients back from one that is slow or gone.
+// The response to GET /debug/member. (kit, member-probe.ts)
 import type { ServerResponse } from 'node:http';
+import type { MemberProbe } from '@corral/kit';
 import type { Backend } from '../member/backend.js';
 import { sendText } from './v2/reply.js';
 import type { V3Routes } from './v2/v3-service.js';
-
-export const probePath = '/debug/member';
 
 export type Probed = {
   readonly backend: Backend;
@@ -16,7 +14,7 @@ export type Probed = {
 
 export function answerProbe({ backend, v3, serves }: Probed, response: ServerResponse): void {
   const { role, term, commitIndex, appliedIndex, leaderId } = backend.raft;
-  const state = {
+  const state: MemberProbe = {
     id: backend.memberId,
     role,
     term,
