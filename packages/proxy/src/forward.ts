@@ -9,6 +9,7 @@ import type { Piece } from './answer-reader.js';
 import type { Client, WholeRequest } from './client.js';
 import type { Endpoints } from './endpoints.js';
 import type { Asker, MemberConnection, MemberConnections } from './member-connections.js';
+import type { Probes } from './probes.js';
 import type { ProxyMetrics, RequestLine } from './proxy-metrics.js';
 
 export type ForwardOptions = {
@@ -19,6 +20,7 @@ export type ForwardOptions = {
   readonly onMissingPath: (url: string) => void;
   readonly metrics: ProxyMetrics;
   readonly members: MemberConnections;
+  readonly probes: Pick<Probes, 'allServe' | 'servingFirst'>;
   readonly clock: Clock;
   readonly logger: Logger;
   /** This proxy's mark in Via headers: a request that carries it has come round. */
@@ -44,14 +46,18 @@ export async function forward(
   request: WholeRequest,
   client: Client,
 ): Promise<void> {
-  const { endpoints, clock, logger, members, metrics } = options;
+  const { endpoints, clock, logger, members, metrics, probes } = options;
   const startedAt = clock.now();
   if ((request.headers.via ?? '').includes(options.mark)) {
     refuse(client, 502, 'proxy: this request has come round to the proxy it came from');
     return;
   }
   const isShared = isPlainRead(request);
-  const urls = endpoints.available(startedAt, isShared ? members.shared?.url : undefined);
+  let urls = endpoints.available(startedAt, isShared ? members.shared?.url : undefined);
+  if (!probes.allServe(urls)) {
+    urls = await probes.servingFirst(urls);
+    if (client.isGone) return;
+  }
   if (urls.length === 0) {
     metrics.dropped(request, 'zero_endpoints');
     refuse(client, 503, refusals.nobody);

@@ -26,6 +26,7 @@ import { Endpoints } from './endpoints.js';
 import { forward, refuse } from './forward.js';
 import type { ForwardOptions } from './forward.js';
 import { MemberConnections } from './member-connections.js';
+import { Probes } from './probes.js';
 import { ProxyMetrics } from './proxy-metrics.js';
 import { headOf, joinToMember } from './tunnel.js';
 
@@ -73,7 +74,8 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   const directory = new Directory({ ...options, endpoints, isOwn });
   const clients = new Connections({ most: options.clientsMax, mostPerAddress: 0 });
   const members = new MemberConnections(options);
-  const requests = new Requests(options, { directory, endpoints, clients, members });
+  const probes = new Probes(options);
+  const requests = new Requests(options, { directory, endpoints, clients, members, probes });
   try {
     for (const url of options.listenClientUrls) {
       const server = await listen(url, requests.answer, options);
@@ -98,6 +100,7 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
       await requests.drain();
       clients.destroy();
       members.close();
+      probes.close();
       await Promise.all(closed);
     },
   };
@@ -122,6 +125,7 @@ type Parts = {
   readonly endpoints: Endpoints;
   readonly clients: Connections;
   readonly members: MemberConnections;
+  readonly probes: Probes;
 };
 
 /** The requests of all listeners. */

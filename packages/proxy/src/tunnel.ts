@@ -31,13 +31,13 @@ export async function joinToMember(
   firstBytes: Buffer,
   line = preface,
 ): Promise<void> {
-  const { endpoints, clock, metrics } = options;
+  const { endpoints, clock, metrics, probes } = options;
   metrics.received(line);
   client.pause();
   client.on('error', () => undefined);
   client.setNoDelay(true);
   client.setKeepAlive(true, keepAliveMs);
-  for (const url of endpoints.available(clock.now())) {
+  for (const url of await probes.servingFirst(endpoints.available(clock.now()))) {
     const member = await reach(options, url, line === preface ? ['h2', 'http/1.1'] : ['http/1.1']);
     if (typeof member === 'string') {
       markFailed(options, line, { url, reason: member });

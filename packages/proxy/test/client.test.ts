@@ -227,7 +227,9 @@ it('a proxy behind another passes the same head on, with both in its way', async
     await client.heard('answer');
   }
 
-  const ways = upstream.seen.map(({ headers }) => headers.via?.split(', ').length);
+  // The probe of the far proxy is forwarded, too.
+  const requests = upstream.seen.filter(({ url }) => url.startsWith('/v2/'));
+  const ways = requests.map(({ headers }) => headers.via?.split(', ').length);
   expect(ways).toEqual([2, 1, 2]);
 });
 

@@ -23,6 +23,7 @@ function ask(url: string, paths: readonly string[], method = 'GET', headers = {}
     ...limits,
   });
   onTestFinished(() => members.close());
+  const probes = { allServe: () => true, servingFirst: () => Promise.resolve([]) };
   const tools = { clock, logger: silentLogger, metrics: new ProxyMetrics(), mark: 'test' };
   const events = { onFailure: () => undefined, onMissingPath: () => undefined };
   const texts = paths.map(() => '');
@@ -35,7 +36,7 @@ function ask(url: string, paths: readonly string[], method = 'GET', headers = {}
       pass: ({ body }) => (texts[i] = (texts[i] ?? '') + body.toString()) !== '',
     };
     const request = { method, url: `/v2/keys/${path}`, headers, body: Buffer.alloc(0) };
-    void forward({ endpoints, members, ...tools, ...events }, request, client);
+    void forward({ endpoints, members, probes, ...tools, ...events }, request, client);
     return client;
   });
   return { clients, texts, available: () => endpoints.list(clock.now()) };

@@ -5,10 +5,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, request as httpRequest } from 'node:http';
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { createServer as createTcpServer } from 'node:net';
-import type { AddressInfo, Server, Socket } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { seededPrng, systemClock } from '@corral/kit';
+import { memberProbePath, seededPrng, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import { onTestFinished } from 'vitest';
 import { startProxy } from '../../src/proxy.js';
@@ -31,14 +31,37 @@ export type Fake = {
 };
 type Behaviour = (response: ServerResponse, seen: Seen) => void;
 
-async function watched(server: Server, seen: Seen[], port = 0): Promise<Fake> {
+/** The whole response to a probe; undefined for none. */
+type Probed = () => string | undefined;
+const withoutProbe: Probed = () => 'HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n';
+
+/** Probes come on connections of their own, which `act` does not get and which are not counted. */
+async function watched(
+  act: (socket: Socket) => void,
+  seen: Seen[],
+  port = 0,
+  probed = withoutProbe,
+): Promise<Fake> {
+  const all = new Set<Socket>();
   const sockets = new Set<Socket>();
   let accepted = 0;
-  server.on('connection', (socket: Socket) => {
-    accepted += 1;
-    sockets.add(socket);
+  const server = createTcpServer({ noDelay: true }, (socket) => {
+    all.add(socket);
     socket.on('error', () => undefined);
     socket.on('close', () => sockets.delete(socket));
+    socket.once('readable', () => {
+      const first = socket.read() as Buffer | null;
+      if (first === null) return;
+      socket.unshift(first);
+      // One that another proxy has forwarded begins with `via`, and shares its connection with requests.
+      if (first.toString('latin1', 0, 64).startsWith(`GET ${memberProbePath} HTTP/1.1\r\nhost:`)) {
+        socket.on('data', () => socket.write(probed() ?? ''));
+        return;
+      }
+      accepted += 1;
+      sockets.add(socket);
+      act(socket);
+    });
   });
   server.listen({ host: '127.0.0.1', port });
   await once(server, 'listening');
@@ -46,7 +69,7 @@ async function watched(server: Server, seen: Seen[], port = 0): Promise<Fake> {
     if (!server.listening) return;
     const closed = once(server, 'close');
     server.close();
-    for (const socket of sockets) socket.destroy();
+    for (const socket of all) socket.destroy();
     await closed;
   };
   onTestFinished(stop);
@@ -74,7 +97,7 @@ export function member(behaviour: Behaviour, port = 0): Promise<Fake> {
       () => undefined,
     );
   });
-  return watched(server, seen, port);
+  return watched((socket) => server.emit('connection', socket), seen, port);
 }
 
 /** A member that answers its name. */
@@ -82,8 +105,10 @@ export const named = (name: string, port = 0): Promise<Fake> =>
   member((response) => response.end(name), port);
 
 /** A member below HTTP. */
-export const rawMember = (act: (socket: Socket) => void): Promise<Fake> =>
-  watched(createTcpServer(act), []);
+export const rawMember = (
+  act: (socket: Socket) => void,
+  { port = 0, probed = withoutProbe } = {},
+): Promise<Fake> => watched(act, [], port, probed);
 
 /** A peer port that tells `members()` as its cluster. */
 export async function peer(

@@ -1,0 +1,95 @@
+// Which members hold their clients until their first quorum. A member does so only after a start, and its exit ends all
+// its connections: so "it serves" is true for as long as the connection that carried the probe stays open.
+import { memberProbePath, parseMemberProbe } from '@corral/kit';
+import { MemberConnections } from './member-connections.js';
+import type { Asker, MemberConnection, MemberConnectionsOptions } from './member-connections.js';
+
+const probeTimeoutMs = 1_000;
+/** Between two probes of a member that does not serve. */
+const probeIntervalMs = 500;
+
+type Finding =
+  | { readonly kind: 'serves'; readonly connection: MemberConnection }
+  /** Also one that is silent: a real etcd holds the probe, too. */
+  | { readonly kind: 'holds'; readonly at: number }
+  /** The request finds that out itself, and marks the endpoint. */
+  | { readonly kind: 'unreachable' };
+
+export class Probes {
+  /** Apart from those of requests, which end when their clients leave. */
+  readonly #connections: MemberConnections;
+  readonly #findings = new Map<string, Finding>();
+  readonly #pending = new Map<string, Promise<void>>();
+
+  constructor(options: MemberConnectionsOptions) {
+    this.#connections = new MemberConnections(options);
+  }
+
+  /** True nearly always: then a request needs no `servingFirst`. */
+  allServe(urls: readonly string[]): boolean {
+    return urls.every((url) => this.#serves(url));
+  }
+
+  /** Waits for probes of members whose state is unknown. Those that hold their clients are probed in the background. */
+  async servingFirst(urls: readonly string[]): Promise<readonly string[]> {
+    const now = this.#connections.options.clock.now();
+    const probes: Promise<void>[] = [];
+    for (const url of urls) {
+      const finding = this.#findings.get(url);
+      if (finding?.kind === 'holds') {
+        if (now - finding.at >= probeIntervalMs) void this.#probe(url);
+      } else if (!this.#serves(url)) probes.push(this.#probe(url));
+    }
+    await Promise.all(probes);
+    const holds = (url: string): boolean => this.#findings.get(url)?.kind === 'holds';
+    return [...urls.filter((url) => !holds(url)), ...urls.filter(holds)];
+  }
+
+  close(): void {
+    this.#connections.close();
+  }
+
+  #serves(url: string): boolean {
+    const finding = this.#findings.get(url);
+    return finding?.kind === 'serves' && finding.connection.isAlive;
+  }
+
+  /** Requests that come meanwhile share it. */
+  #probe(url: string): Promise<void> {
+    const probe =
+      this.#pending.get(url) ??
+      this.#ask(url).then((finding) => {
+        this.#findings.set(url, finding);
+        this.#pending.delete(url);
+      });
+    this.#pending.set(url, probe);
+    return probe;
+  }
+
+  #ask(url: string): Promise<Finding> {
+    const { clock } = this.#connections.options;
+    const connection = this.#connections.take(url, true);
+    return new Promise((resolve) => {
+      const timeout = clock.setTimer(probeTimeoutMs, () => {
+        resolve({ kind: 'holds', at: clock.now() });
+        connection.end('the probe timed out');
+      });
+      let text = '';
+      const asker: Asker = {
+        onPiece({ body, isOver }) {
+          text += body.toString();
+          if (!isOver) return;
+          timeout.cancel();
+          const holds = parseMemberProbe(text)?.serves === false;
+          resolve(holds ? { kind: 'holds', at: clock.now() } : { kind: 'serves', connection });
+        },
+        onGone() {
+          timeout.cancel();
+          resolve({ kind: 'unreachable' });
+        },
+      };
+      const head = `GET ${memberProbePath} HTTP/1.1\r\nhost: ${new URL(url).host}\r\n\r\n`;
+      connection.ask(asker, 'GET', head);
+    });
+  }
+}

@@ -1,0 +1,58 @@
+// A member that holds its clients until its first quorum gets no request while another one serves.
+import type { Socket } from 'node:net';
+import { expect, it } from 'vitest';
+import { Client } from './support/client.js';
+import { ask, proxyTo, rawMember } from './support/world.js';
+
+const ok = (body: string): string =>
+  `HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+
+/** Responds with its name in any state, so that a request that goes astray shows at once. */
+async function store(name: string, serves: boolean | 'silent', port = 0) {
+  const state = { serves, probes: 0 };
+  const probed = (): string | undefined => {
+    state.probes += 1;
+    return state.serves === 'silent' ? undefined : ok(JSON.stringify({ serves: state.serves }));
+  };
+  const respond = (socket: Socket): void => void socket.on('data', () => socket.write(ok(name)));
+  return { state, ...(await rawMember(respond, { port, probed })) };
+}
+
+/** The members that four writes in a row reach. */
+async function reached(url: string, method = 'PUT', path = '/v2/keys/a'): Promise<string> {
+  const names = new Set<string>();
+  for (let i = 0; i < 4; i += 1) names.add((await ask(url, path, { method })).text);
+  return [...names].sort().join();
+}
+
+it('probes a member once, again after its restart, and passes it over until it serves', async () => {
+  const [a, b] = [await store('a', true), await store('b', true)];
+  const { url } = await proxyTo([a.url, b.url]);
+  expect(await reached(url)).toBe('a,b');
+
+  await a.stop();
+  const restarted = await store('a', false, Number(new URL(a.url).port));
+
+  expect(await reached(url)).toBe('b');
+  expect(await reached(url, 'POST', '/v3/watch')).toBe('b');
+  restarted.state.serves = true;
+  await expect.poll(() => reached(url), { timeout: 10_000 }).toBe('a,b');
+  expect([a.state.probes, b.state.probes]).toEqual([1, 1]);
+});
+
+it.each([false, 'silent'] as const)('joins no gRPC client with one that is %s', async (serves) => {
+  const [a, b] = [await store('<a>', serves), await store('<b>', true)];
+  const { url } = await proxyTo([a.url, b.url]);
+
+  for (let i = 0; i < 2; i += 1) {
+    const client = new Client(url);
+    client.socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+    expect(await client.heard('>')).toContain('<b>');
+  }
+});
+
+it('lets a request wait at such a member when there is no other', async () => {
+  const { url } = await proxyTo([(await store('a', false)).url]);
+
+  expect(await reached(url)).toBe('a');
+});
