@@ -87,6 +87,13 @@ export function checkSet(spec: ClusterSpec, commandWith: CommandWith): void {
     if (judged.kind === 'own') {
       throw refusal([name, value], 'members do not share it', ['set it in a cloud-config']);
     }
+    // The store would read an empty value as 2.3, which is not the default of a new cluster.
+    if (variableOf(name) === defaultsVariable && value === '' && store === 'corral') {
+      throw refusal([name, value], 'it has to be 3.6 or 2.3', [
+        'name the version: --set defaults=3.6',
+        'leave it out when you create a cluster',
+      ]);
+    }
     // A cluster has it on unless its cloud-config decides.
     if (name === 'enable-v3' && value !== 'true' && store === 'corral') {
       const why = 'it has to be true: only a cloud-config turns the v3 API off';

@@ -63,6 +63,12 @@ describe('the members of a new cluster', () => {
     expect(upCommand(again).includes('--set')).toBe(spec.set !== undefined);
   });
 
+  it.each(['defaults', 'ETCD_DEFAULTS'])('cannot have an empty value for %s', (name) => {
+    const spec = { ...specOf(planOf({ central: 1 })), set: { [name]: '' } };
+
+    expect(() => checkSpec(spec)).toThrow('--set defaults=: it has to be 3.6 or 2.3');
+  });
+
   it('keep their defaults when they are exported, which a real etcd has anyway', () => {
     const plan = planOf({ central: 1, workers: 0 });
     const real = describeForExport(plan, { store: 'etcd' });
