@@ -34,7 +34,8 @@ export function clearAlarms(status: Alarmed): readonly string[] {
 
 /** What to do before the commands of `clearAlarms`. */
 export function alarmAdvice(status: Alarmed): string {
-  return alarmNames(status).includes('NOSPACE')
-    ? 'To clear it, delete the keys that you do not need, then run:'
-    : 'To clear it, replace the member that raised it, then run:';
+  const first = alarmNames(status).includes('NOSPACE')
+    ? 'delete the keys that you do not need'
+    : 'replace the member that raised it';
+  return `To clear it, ${first}, then run (with authentication on, export ETCDCTL_USER=root:PASSWORD first):`;
 }

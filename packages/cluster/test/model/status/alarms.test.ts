@@ -1,0 +1,9 @@
+// The advice for an alarm.
+import { expect, it } from 'vitest';
+import { alarmAdvice } from '../../../src/model/status/alarms.js';
+
+it.each(['NOSPACE', 'CORRUPT'])('tells how to clear %s with authentication on', (alarm) => {
+  const alarms = [{ alarm, memberId: 'a1', node: 'n1' }];
+
+  expect(alarmAdvice({ name: 'default', alarms })).toContain('ETCDCTL_USER=root:PASSWORD');
+});
