@@ -169,6 +169,24 @@ describe('the default cluster', () => {
     await succeed('wait ready');
   });
 
+  it('sends no request of a worker to a restarted member that is cut off', async () => {
+    const write = async (): Promise<readonly string[]> => [
+      await send(`${worker}/v2/keys/cut?value=off`, 'PUT'),
+      await send(`${worker}/v3/kv/put`, 'POST', { key: btoa('cut') }),
+    ];
+    const { first } = await followers();
+    await write();
+    const others = ['n1', 'n2', 'n3'].filter((node) => node !== first.name);
+    await succeed(`fault partition ${first.name} / ${others.join()}`);
+    await succeed(`node restart ${first.name}`);
+
+    for (let i = 0; i < 3; i += 1) {
+      for (const response of await write()) expect(response).toMatch(/^20[01] /);
+    }
+    await succeed('fault heal --all');
+    await succeed('wait ready');
+  });
+
   it('wants root for membership changes by the v2 API, too, while v3 authentication is on', async () => {
     const { first, url } = await followers();
     for (const line of [
@@ -217,5 +235,22 @@ describe('the default cluster', () => {
     }
     await send(`${url}/v2/auth/enable`, 'DELETE', undefined, 'root:other');
     await succeed('etcdctl --user root:pw auth disable', v3);
+  });
+
+  it('wants root for a reset while authentication is on, and turns it off', async () => {
+    await send(`${worker}/v2/auth/users/root`, 'DELETE');
+    await succeed('reset');
+    for (const line of ['put left over', 'user add root:pw', 'auth enable']) {
+      await succeed(`etcdctl ${line}`);
+    }
+
+    const [without, wrong] = [await corral('reset'), await corral('reset --user root:wrong')];
+
+    expect(without.stderr).toMatch(/user name is empty[^]*--user root:PASSWORD[^]*ETCDCTL_USER/);
+    expect(wrong.stderr).toMatch(/authentication failed[^]*--user root:PASSWORD/);
+    await succeed('reset', { ETCDCTL_USER: 'root:pw' });
+    expect(await succeed('etcdctl get left', v3)).toBe('');
+    expect(await succeed('etcdctl user list', v3)).toBe('');
+    expect(await send(`${urls[0]!}/v2/auth/enable`, 'GET')).toContain('"enabled":false');
   });
 });

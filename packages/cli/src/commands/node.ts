@@ -13,9 +13,10 @@ import { bounded } from '../options/bounded.js';
 import { listForms, outputForm } from '../options/forms.js';
 import type { CommonOptions } from '../options/forms.js';
 import { openCluster, progressOf } from '../options/options.js';
+import { userOf } from '../options/user.js';
+import type { UserFlags } from '../options/user.js';
 import { report, settleMs, viewOf } from '../view/report.js';
 
-type UserFlags = CommonOptions & { readonly user?: string };
 export type AddFlags = UserFlags & { readonly role: string; readonly timeout?: string };
 export type RemoveFlags = UserFlags & { readonly dryRun?: boolean };
 
@@ -96,16 +97,6 @@ async function showNode(
     ]),
   ];
   show(context, `${table(rows.map(([key, value]) => [key, String(value ?? '-')]))}\n`);
-}
-
-/** NAME:PASSWORD, from the flag or from etcdctl's variables. */
-function userOf({ user: flag }: UserFlags, { environment }: Context): string | undefined {
-  const { ETCDCTL_USER: variable, ETCDCTL_PASSWORD: password = '' } = environment;
-  const user = flag ?? variable ?? '';
-  if (user.includes(':')) return user;
-  if (user !== '' && password !== '') return `${user}:${password}`;
-  if (flag === undefined) return undefined;
-  throw new UsageError('--user needs a password: give NAME:PASSWORD, or set ETCDCTL_PASSWORD');
 }
 
 export async function runAdd(flags: AddFlags, context: Context): Promise<void> {

@@ -8,19 +8,21 @@ import { show } from '../context/context.js';
 import { printObject } from '../render/objects.js';
 import { counted } from '../render/table.js';
 import { outputForm } from '../options/forms.js';
-import type { CommonOptions } from '../options/forms.js';
 import { openCluster, progressOf } from '../options/options.js';
+import { userOf } from '../options/user.js';
+import type { UserFlags } from '../options/user.js';
 
 export async function runReset(
   name: string | undefined,
-  flags: CommonOptions,
+  flags: UserFlags,
   context: Context,
 ): Promise<void> {
   const form = outputForm(flags);
+  const user = userOf(flags, context);
   const cluster = await openCluster(name, flags, context);
   const begun = performance.now();
   const progress = progressOf(flags, context, `corral reset ${cluster.name}`);
-  const status = await progress.during('resetting', cluster.reset());
+  const status = await progress.during('resetting', cluster.reset({ user }));
   if (form !== 'table') return printObject(context, form, status);
   const seconds = ((performance.now() - begun) / 1000).toFixed(1);
   const nodes = counted(status.nodes.length, 'node');

@@ -4,6 +4,7 @@ import type { DownFlags } from '../commands/down.js';
 import type { StatusFlags } from '../commands/status.js';
 import type { UpFlags } from '../commands/up/up.js';
 import type { CommonOptions } from '../options/forms.js';
+import type { UserFlags } from '../options/user.js';
 import type { Context } from '../context/context.js';
 import {
   addConsent,
@@ -14,6 +15,7 @@ import {
   addOutput,
   addTalk,
   collect,
+  userOption,
 } from './options.js';
 
 type Exit = (code: number) => void;
@@ -50,8 +52,9 @@ export function addLifecycle(program: Command, context: Context, exit: Exit): vo
     .description(
       'make a cluster as it was after its boot: all nodes up, nothing broken, no keys but those of --from',
     )
-    .argument('[name]', 'name of the cluster');
-  addOutput(addName(reset)).action(async (name: string | undefined, flags: CommonOptions) =>
+    .argument('[name]', 'name of the cluster')
+    .option(...userOption);
+  addOutput(addName(reset)).action(async (name: string | undefined, flags: UserFlags) =>
     (await import('../commands/reset.js')).runReset(name, flags, context),
   );
   const status = program

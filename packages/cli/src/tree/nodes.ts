@@ -3,14 +3,9 @@ import type { Command } from 'commander';
 import type { AddFlags, RemoveFlags } from '../commands/node.js';
 import type { CommonOptions } from '../options/forms.js';
 import type { Context } from '../context/context.js';
-import { addConsent, addList, addListOutput, addName, addOutput } from './options.js';
+import { addConsent, addList, addListOutput, addName, addOutput, userOption } from './options.js';
 
 const load = () => import('../commands/node.js');
-
-const userOption = [
-  '--user <name:password>',
-  'root credentials, for a central node when authentication is on (default: $ETCDCTL_USER)',
-] as const;
 
 export function addNodes(program: Command, context: Context): void {
   const node = program.command('node').description('add, remove, start and stop nodes');

@@ -65,3 +65,8 @@ export const controllersOption = [
   '--controllers',
   'with --kubernetes: its controllers and scheduler, and nodes that accept every pod',
 ] as const;
+
+export const userOption = [
+  '--user <name:password>',
+  'root credentials, when authentication is on (default: $ETCDCTL_USER)',
+] as const;

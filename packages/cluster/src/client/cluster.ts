@@ -348,20 +348,21 @@ export class Cluster extends FaultShorthands {
   /**
    * Brings back the state after the boot: every node runs, no fault is in force, and the store holds nothing of
    * its clients, or what it began with. Workloads of this object end, and so does what `failNext` waits for.
-   * Addresses stay, and so do nodes that were added. Throws ClusterError.
+   * Addresses stay, and so do nodes that were added. A store that wants a password needs `user`, `root:PASSWORD`,
+   * and has authentication off afterwards. Throws ClusterError.
    */
-  async reset(): Promise<ClusterStatus> {
+  async reset({ user }: { readonly user?: string | undefined } = {}): Promise<ClusterStatus> {
     await Promise.all(this.#workloads.map((load) => load.halt()));
     await this.#witnessed.begin();
-    const status = await (this.plan.data === undefined ? this.#empty() : this.#beginAnew());
+    const status = await (this.plan.data === undefined ? this.#empty(user) : this.#beginAnew());
     await this.#witnessed.ready();
     await this.#past.learn(false);
     return status;
   }
 
-  async #empty(): Promise<ClusterStatus> {
+  async #empty(user: string | undefined): Promise<ClusterStatus> {
     if (!(await this.#keeper.holds())) await this.start();
-    return this.#keeper.call('reset', {});
+    return this.#keeper.call('reset', { user });
   }
 
   /** Its members read again what they began with. */

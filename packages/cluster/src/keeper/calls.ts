@@ -58,7 +58,7 @@ export type Calls = {
   >;
   readonly faults: Call<None, readonly FaultRecord[]>;
   readonly heal: Call<HealTarget, ClusterStatus>;
-  readonly reset: Call<None, ClusterStatus>;
+  readonly reset: Call<{ readonly user?: string | undefined }, ClusterStatus>;
   /** Programs that connect from now on have requests that can fail. */
   readonly watchRequests: Call<None, undefined>;
   readonly failNext: Call<FailureOrder, NextFailure>;
@@ -137,7 +137,7 @@ const readers: { readonly [C in CallName]: (params: CallParams) => Calls[C]['wor
   }),
   faults: none,
   heal: (params) => ({ id: params.optionalNumber('id'), node: params.optionalText('node') }),
-  reset: none,
+  reset: (params) => ({ user: params.optionalText('user') }),
   watchRequests: none,
   failNext: (params) => ({
     name: params.text('name'),

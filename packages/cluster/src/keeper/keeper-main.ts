@@ -162,8 +162,8 @@ const answers: Answers = {
     await controller.heal(what);
     return controller.status();
   },
-  async reset(_, { signal }) {
-    await controller.reset(signal);
+  async reset({ user }, { signal }) {
+    await controller.reset(signal, user);
     return controller.status();
   },
   async watchRequests() {

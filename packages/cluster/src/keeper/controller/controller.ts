@@ -133,12 +133,13 @@ export class Controller {
   }
 
   /** Brings back the state after the boot: reset.ts. Throws ClusterError. */
-  reset(signal: AbortSignal): Promise<void> {
+  reset(signal: AbortSignal, user?: string): Promise<void> {
     return this.#oneByOne(() =>
       resetCluster({
         ...this.#bootWorld(signal),
         healAll: () => this.heal({}),
         start: (name) => this.act(name, 'start'),
+        user,
       }),
     );
   }

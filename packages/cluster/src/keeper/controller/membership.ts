@@ -2,6 +2,7 @@
 // Reconfiguration"): first the cluster learns of the change, then the process follows.
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
+import { wantsRoot } from '../../model/ask-stores/ask.js';
 import {
   bringBack,
   explainMissing,
@@ -113,10 +114,8 @@ function refusalError(
   view: MembershipView,
   leaving?: string,
 ): ClusterError {
-  const wantsRoot =
-    /Insufficient credentials|user name is empty|permission denied|authentication failed/;
   const missing = explainMissing(view).missing.filter(({ node }) => node !== leaving);
-  const remedies: readonly Remedy[] = wantsRoot.test(why)
+  const remedies: readonly Remedy[] = wantsRoot(why)
     ? ["give root's credentials, since authentication is on: --user root:PASSWORD"]
     : bringBack(missing, view.status.name);
   return new ClusterError('E_FAILED', `${what}: ${why}`, { remedies });

@@ -10,9 +10,11 @@ import type { Boot } from './boot.js';
 export type Reset = Omit<Boot, 'steps' | 'emit'> & {
   readonly healAll: () => Promise<void>;
   readonly start: (node: string) => Promise<void>;
+  /** root:PASSWORD, for a store that has authentication on. */
+  readonly user?: string | undefined;
 };
 
-/** Throws ClusterError, also where the store asks for a password. */
+/** Throws ClusterError, also where the store asks for a password and `user` does not fit. */
 export async function resetCluster(reset: Reset): Promise<void> {
   const { plan, handle, clock, signal } = reset;
   await reset.healAll();
@@ -32,7 +34,7 @@ export async function resetCluster(reset: Reset): Promise<void> {
   ).catch((error: unknown) => {
     throw new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error });
   });
-  await emptyStore(urlsOf(status));
+  await emptyStore(urlsOf(status), reset.user);
   await prove(reset);
 }
 

@@ -106,7 +106,25 @@ export async function answers(clientUrl: string): Promise<boolean> {
   return (await ask(`${clientUrl}/version`)) !== undefined;
 }
 
-/** The message of an error that either API sends as JSON. */
+/** The Authorization header for NAME:PASSWORD. */
+export function basic(user: string | undefined): string | undefined {
+  return user === undefined ? undefined : `Basic ${Buffer.from(user).toString('base64')}`;
+}
+
+/** The message of an error that either API sends as JSON; any other body as it is. */
 export function messageOf(body: string): string {
-  return /"message":"([^"]*)"/.exec(body)?.[1] ?? body.trim();
+  try {
+    const { message, error } = JSON.parse(body) as Readonly<Record<string, unknown>>;
+    const text = message ?? error;
+    return typeof text === 'string' ? text : body.trim();
+  } catch {
+    return body.trim();
+  }
+}
+
+/** Whether that message is a refusal that root's credentials get past. */
+export function wantsRoot(message: string): boolean {
+  return /insufficient credentials|requires user authentication|user name is empty|permission denied|authentication failed/i.test(
+    message,
+  );
 }

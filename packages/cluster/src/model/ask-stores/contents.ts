@@ -1,8 +1,9 @@
 // The contents of a store beyond those that a boot leaves there, by both APIs as far as it has them: to tell
 // of them, and to remove them.
+import { errorMessage } from '@corral/kit';
 import { ClusterError } from '../errors.js';
-import { ask } from './ask.js';
-import { base64 } from './v3-adapter.js';
+import { ask, basic, messageOf, wantsRoot } from './ask.js';
+import { base64, postAs } from './v3-adapter.js';
 
 export type Contents = {
   /** Keys of the v3 API. */
@@ -39,9 +40,35 @@ export async function contentsOf(url: string): Promise<Contents> {
 
 /**
  * Removes keys, leases, users, roles and alarms. `urls` are those of all members, the first one's is asked. Hidden
- * keys and users of the v2 API stay. Throws ClusterError E_FAILED, as where a password is needed.
+ * keys and users of the v2 API stay. Where the store wants a password, `user` (root:PASSWORD) turns authentication
+ * off first. Throws ClusterError E_FAILED.
  */
-export async function emptyStore(urls: readonly string[]): Promise<void> {
+export async function emptyStore(urls: readonly string[], user?: string): Promise<void> {
+  try {
+    await emptyAsGuest(urls);
+  } catch (error) {
+    if (user === undefined || !wantsRoot(errorMessage(error))) throw error;
+    await disableAuthentication(urls[0] ?? '', user);
+    await emptyAsGuest(urls);
+  }
+}
+
+/** In both APIs, as `etcdctl auth enable` turns it on in both. */
+async function disableAuthentication(url: string, user: string): Promise<void> {
+  const ofV2 = { method: 'DELETE', authorization: basic(user), timeoutMs: limitMs };
+  const requests = [
+    () => postAs(user, url, 'auth/disable', {}),
+    () => ask(`${url}/v2/auth/enable`, ofV2),
+  ];
+  for (const request of requests) {
+    const answer = await request();
+    if (answer === undefined) throw silent(url);
+    // 404: the store lacks that API. 409: it is off already.
+    if (![200, 404, 409].includes(answer.status)) throw refused(answer.body);
+  }
+}
+
+async function emptyAsGuest(urls: readonly string[]): Promise<void> {
   const [url = ''] = urls;
   const speaksV3 = (await count(url, { key: all, range_end: all })) !== undefined;
   const keys = (await listV2(url)).filter((key) => key !== '/coreos.com');
@@ -151,9 +178,11 @@ function silent(url: string): ClusterError {
 }
 
 function refused(text: string): ClusterError {
-  const reason = /"(?:message|error)":"([^"]*)"/.exec(text)?.[1] ?? text.trim();
-  return new ClusterError('E_FAILED', `the store does not give its keys away: ${reason}`, {
-    remedies: ['work without passwords, or begin anew: corral up --recreate'],
+  const reason = messageOf(text);
+  const asRoot =
+    "give root's credentials, since authentication is on: reset takes --user root:PASSWORD, or ETCDCTL_USER";
+  return new ClusterError('E_FAILED', `the store refused access to its keys: ${reason}`, {
+    remedies: [wantsRoot(reason) ? asRoot : 'start over: corral up --recreate'],
   });
 }
 

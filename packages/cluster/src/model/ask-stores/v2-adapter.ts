@@ -1,13 +1,12 @@
 // A store as etcd 2.3 is asked, which ours is. (etcd 2.3 documentation, api.md and members_api.md)
-import { systemClock } from '@corral/kit';
+import { memberProbePath, parseMemberProbe, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { ask, askOnce, messageOf } from './ask.js';
+import { ask, askOnce, basic, messageOf } from './ask.js';
 import type { ProbeAnswer, Silence } from './ask.js';
-import type { Member, RaftAnswer, RaisedAlarm, StoreAdapter, Told } from './store-adapter.js';
-import { base64, v3Adapter } from './v3-adapter.js';
+import type { Member, RaftAnswer, StoreAdapter, Told } from './store-adapter.js';
+import { v3Adapter } from './v3-adapter.js';
 
 const proofKey = '/v2/keys/corral/ready';
-const probePath = '/debug/member';
 const proofLimitMs = 8_000;
 const changeLimitMs = 10_000;
 /** The status of answers where users are switched on, and guests may not do that. */
@@ -49,8 +48,8 @@ export const v2Adapter: StoreAdapter = {
 
   // The v2 list does not tell them, and the v3 list may want a password.
   async learners(url, timeoutMs = changeLimitMs) {
-    const probe = probeIn(await ask(`${url}${probePath}`, { timeoutMs }));
-    return probe?.learners ?? v3Adapter.learners(url, timeoutMs);
+    const answer = await ask(`${url}${memberProbePath}`, { timeoutMs });
+    return parseMemberProbe(answer?.body ?? '')?.learners ?? v3Adapter.learners(url, timeoutMs);
   },
 
   async addMember(url, peerUrl, user) {
@@ -88,29 +87,10 @@ function told<T>(
   return { kind: 'refused', why: messageOf(body), isFinal: status < 500 };
 }
 
-function basic(user: string | undefined): string | undefined {
-  return user === undefined ? undefined : `Basic ${base64(user)}`;
-}
-
-/** (kv-raft, api/probe.ts) */
-type Probe = Pick<RaftAnswer, 'role' | 'term' | 'commit' | 'applied'> & {
-  readonly id: string;
-  readonly leader: string | null;
-  readonly serves: boolean;
-  readonly learners: readonly string[];
-  readonly alarms: readonly RaisedAlarm[];
-};
-
-/** Undefined for a store of an earlier release, which has no probe. */
-function probeIn(answer: ProbeAnswer | undefined): Probe | undefined {
-  const found = parse(answer?.body ?? '');
-  return 'serves' in found ? (found as Probe) : undefined;
-}
-
 async function raft(url: string, clock: Clock = systemClock): Promise<RaftAnswer | Silence> {
-  const answer = await askOnce(`${url}${probePath}`, { clock });
+  const answer = await askOnce(`${url}${memberProbePath}`, { clock });
   if (typeof answer === 'string') return answer;
-  const probe = probeIn(answer);
+  const probe = parseMemberProbe(answer.body);
   if (probe === undefined) return raftWithoutProbe(url, clock);
   const { id, role, term, commit, applied, leader, serves, learners, alarms } = probe;
   return {

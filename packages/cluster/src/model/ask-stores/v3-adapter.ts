@@ -122,7 +122,7 @@ function post(
 }
 
 /** Logs in first, where there is a user and authentication is on. A login that fails is the response. */
-async function postAs(
+export async function postAs(
   user: string | undefined,
   url: string,
   path: string,

@@ -5,7 +5,7 @@ import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { issueCertificates } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
-import { ask, askOnce } from '../../../src/model/ask-stores/ask.js';
+import { ask, askOnce, messageOf } from '../../../src/model/ask-stores/ask.js';
 import { serve } from '../../support/serve.js';
 
 /** Serves one request on each connection, and breaks it at the next. */
@@ -54,4 +54,13 @@ it('a member that serves https alone answers, whoever has signed its certificate
   expect((await ask(`https://127.0.0.1:${port}/`, { method: 'PUT', body: 'a' }))?.body).toBe(
     'well',
   );
+});
+
+it.each([
+  ['{"message":"no member \\"n1\\" at \\u003curl\\u003e"}', 'no member "n1" at <url>'],
+  ['{"error":"etcdserver: no leader"}', 'etcdserver: no leader'],
+  ['404 page not found\n', '404 page not found'],
+  ['null', 'null'],
+])('reads the message of %j', (body, message) => {
+  expect(messageOf(body)).toBe(message);
 });

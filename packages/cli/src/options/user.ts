@@ -1,0 +1,16 @@
+// The credentials of commands that need root while authentication is on.
+import type { Context } from '../context/context.js';
+import { UsageError } from '../render/error.js';
+import type { CommonOptions } from './forms.js';
+
+export type UserFlags = CommonOptions & { readonly user?: string };
+
+/** NAME:PASSWORD, from the flag or from etcdctl's variables. */
+export function userOf({ user: flag }: UserFlags, { environment }: Context): string | undefined {
+  const { ETCDCTL_USER: variable, ETCDCTL_PASSWORD: password = '' } = environment;
+  const user = flag ?? variable ?? '';
+  if (user.includes(':')) return user;
+  if (user !== '' && password !== '') return `${user}:${password}`;
+  if (flag === undefined) return undefined;
+  throw new UsageError('--user needs a password: give NAME:PASSWORD, or set ETCDCTL_PASSWORD');
+}
