@@ -23,7 +23,10 @@ export type Sender = {
 /** Guards what only root may do. */
 export type RootGate = Pick<Gate, 'enabled' | 'isRoot'>;
 
-/** Members and profiles belong to both APIs: each API that has authentication on has to admit the sender. */
+/**
+ * For the v2 API's membership changes and the other HTTP routes for root: each API that has authentication on has to
+ * admit the sender. Calls of the v3 API check v3 authentication alone, and /v2/auth checks that of v2 alone.
+ */
 export function rootOfBoth(v2: RootGate, v3: RootGate | undefined): RootGate {
   if (v3 === undefined) return v2;
   return {
