@@ -132,7 +132,7 @@ describe.each(['d0acffe8', '745b3ee7'] as const)('data of %s for both APIs', (re
     expect(withoutTtl(keys)).toEqual(answered(release, 'v3-v2'));
   });
 
-  it('a cluster that was stopped starts with its keys', async () => {
+  it('a cluster that was stopped starts with its keys and its settings', async () => {
     const corral = await commandsFor(stored(release, 'home'), 'kept');
 
     await corral('start', 'kept');
@@ -154,6 +154,15 @@ describe.each(['d0acffe8', '745b3ee7'] as const)('data of %s for both APIs', (re
       ['kept/k3', 'v3'],
       ['\xff\0\xfe', '\xc3(\x80'],
     ]);
+    // It keeps the defaults of 2.3. Those of a new cluster refuse a third member that has not started, at the latest.
+    for (const port of await freePorts(3)) {
+      const added = await fetch(`${url}/v2/members`, {
+        method: 'POST',
+        headers: { 'Content-Type': 'application/json' },
+        body: JSON.stringify({ peerURLs: [`http://127.0.0.1:${port}`] }),
+      });
+      expect(added.status, await added.text()).toBe(201);
+    }
   });
 });
 
