@@ -57,16 +57,19 @@ const resolve = { alias: { 'corral/vitest': '@corral/cluster/vitest' } };
  */
 const long = [
   '/shipped/package.test.ts',
-  '/shipped/archive.rare.test.ts',
-  '/shipped/one-container.rare.test.ts',
-  '/scenarios/fleet.rare.test.ts',
-  '/scenarios/production.rare.test.ts',
-  '/members/programs.rare.test.ts',
-  '/patroni/patroni.rare.test.ts',
-  '/bench/test/large.rare.slow.test.ts',
-  '/try/languages.rare.slow.test.ts',
-  '/remedies/containers.rare.slow.test.ts',
-  '/remedies/processes.rare.slow.test.ts',
+  '/shipped/archive.test.ts',
+  '/shipped/one-container.test.ts',
+  '/scenarios/fleet.test.ts',
+  '/scenarios/production.test.ts',
+  '/members/answers.test.ts',
+  '/members/programs.test.ts',
+  '/patroni/patroni.test.ts',
+  '/bench/test/large.slow.test.ts',
+  '/try/languages.slow.test.ts',
+  '/both-apis.slow.test.ts',
+  '/docker/component-images.slow.test.ts',
+  '/remedies/containers.slow.test.ts',
+  '/remedies/processes.slow.test.ts',
 ];
 
 /** Begins with the longest files, and their projects: one that comes last leaves the other processes idle. */

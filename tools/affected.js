@@ -3,8 +3,47 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isSelected, subjects } from './test-subjects.js';
 
 /** @typedef {{ readonly commit: string, readonly source: string }} Base */
+
+/**
+ * Prints the decision. Returns filters for vitest, none for all tests, and closing lines about what they leave out.
+ *
+ * @param {string} clone
+ * @param {string | undefined} given the value of CORRAL_CI_BASE
+ * @returns {{ readonly filters: readonly string[], readonly leftOut: readonly string[] }}
+ */
+export function selectAffected(clone, given) {
+  const base = chooseBase(clone, given);
+  if (base === undefined) {
+    process.stdout.write('No base commit: running the long tests of all projects.\n');
+    return { filters: [], leftOut: [] };
+  }
+  const since = `since ${base.commit.slice(0, 8)}`;
+  const commits = git(clone, 'rev-list', '--count', `${base.commit}..HEAD`);
+  const affected = projectDirectories(clone, '--affected', `--base=${base.commit}`);
+  process.stdout.write(
+    `Affected ${since} (${base.source}, ${commits} commits back): ${affected.join(', ')}\n`,
+  );
+
+  const lines = (/** @type {string[]} */ ...args) => git(clone, ...args)?.split('\n') ?? [];
+  const untracked = lines('ls-files', '--others', '--exclude-standard');
+  const changed = [...lines('diff', '--name-only', '--no-renames', base.commit), ...untracked];
+  const tests = [...lines('ls-files'), ...untracked].filter((file) => file.endsWith('.test.ts'));
+  const filters = tests.filter((test) => isSelected(test, { affected, changed }));
+  const others = [
+    ...projectDirectories(clone).filter((one) => !affected.includes(one)),
+    ...Object.keys(subjects).filter((test) => !filters.includes(test)),
+  ];
+  return {
+    filters,
+    leftOut:
+      others.length === 0
+        ? []
+        : [`long tests that are not affected ${since}: ${others.join(', ')}`],
+  };
+}
 
 /**
  * The commit in CORRAL_CI_BASE; else where this branch left origin/main; else the commit in .ci/base, since a clean

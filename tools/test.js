@@ -13,7 +13,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { chooseBase, projectDirectories } from './affected.js';
+import { selectAffected } from './affected.js';
 import { closingLines, readResult, sumOf, writeResult } from './test-results.js';
 
 const root = join(import.meta.dirname, '..');
@@ -53,24 +53,6 @@ function leaveNothing() {
   process.exit(interruption === 'SIGINT' ? 130 : 143);
 }
 
-/** Filters for vitest, none for all tests, and a closing line about what they leave out. */
-function selectAffected() {
-  const base = chooseBase(root, process.env['CORRAL_CI_BASE']);
-  if (base === undefined) {
-    process.stdout.write('No base commit: running the long tests of all projects.\n');
-    return { filters: [], leftOut: [] };
-  }
-  const since = `since ${base.commit.slice(0, 8)} (${base.source})`;
-  const affected = projectDirectories(root, '--affected', `--base=${base.commit}`);
-  const others = projectDirectories(root).filter((one) => !affected.includes(one));
-  process.stdout.write(`Affected ${since}: ${affected.join(', ')}\n`);
-  return {
-    filters: affected.map((directory) => `${directory}/`),
-    leftOut:
-      others.length === 0 ? [] : [`not affected ${since}, so no long tests: ${others.join(', ')}`],
-  };
-}
-
 if (part === 'total') {
   tell(sumOf(['quick', 'others'].map(fileOf).map(readResult)), false);
 } else {
@@ -78,7 +60,8 @@ if (part === 'total') {
   // Tests of programs run the built ones, which have to be those of the present sources.
   const isBuilt =
     process.env['CORRAL_IS_BUILT'] === 'yes' || (await run('npm', ['run', '-s', 'package'])) === 0;
-  const { filters = [], leftOut = [] } = asked === 'affected' ? selectAffected() : {};
+  const { filters = [], leftOut = [] } =
+    asked === 'affected' ? selectAffected(root, process.env['CORRAL_CI_BASE']) : {};
   const hasPassed =
     isBuilt && (await run(process.execPath, [vitest, 'run', ...filters, ...words])) === 0;
   const result = readResult(fileOf(part));

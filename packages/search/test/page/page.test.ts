@@ -1,4 +1,4 @@
-// The page of `corral try`, as text: a browser looks at it in browser.rare.slow.test.ts.
+// The page of `corral try`, as text: a browser looks at it in browser.slow.test.ts.
 import type { FailureKind } from '@corral/witness';
 import { describe, expect, it } from 'vitest';
 import { findingsOf } from '../../src/findings/findings.js';

@@ -1,0 +1,44 @@
+// Selects test files by project. e2e, examples and bench depend on nearly every package, so nearly every change affects
+// them. Their longest files are about single components, and count as long tests of those projects instead.
+
+/** A file that is not listed runs whenever its own project is affected. @type {Readonly<Record<string, readonly string[]>>} */
+export const subjects = {
+  'bench/test/inside.slow.test.ts': ['kv-raft'],
+  'bench/test/large.slow.test.ts': ['kv-raft'],
+  'e2e/alone/engine-restart.test.ts': ['cluster'],
+  'e2e/members/answers.test.ts': ['cluster'],
+  'e2e/members/controllers.test.ts': ['kubernetes', 'search'],
+  'e2e/members/kubernetes.test.ts': ['kubernetes'],
+  'e2e/scenarios/cli-image.test.ts': ['images'],
+  'e2e/scenarios/cloud-configs.test.ts': ['cluster'],
+  'e2e/scenarios/dashboard.test.ts': ['dashboard'],
+  'e2e/scenarios/flannel.test.ts': ['flannel', 'images'],
+  'e2e/scenarios/fleet.test.ts': ['fleet', 'images'],
+  'e2e/scenarios/other-engines.test.ts': ['cluster'],
+  'e2e/scenarios/production.test.ts': ['flannel', 'fleet', 'images'],
+  'e2e/shipped/archive.test.ts': ['images'],
+  'e2e/shipped/one-container.test.ts': ['dashboard'],
+  'examples/fleet/fleet.test.ts': ['cluster'],
+  'examples/patroni/patroni.test.ts': ['kv-raft'],
+  'examples/production/production.test.ts': ['fleet'],
+};
+
+/**
+ * Whether a change calls for a test file. One that is listed above also runs when it has changed itself, or when a file
+ * that it may load has.
+ *
+ * @param {string} test
+ * @param {{ readonly affected: readonly string[], readonly changed: readonly string[] }} change the directories of the
+ *   affected projects, and the changed files
+ */
+export function isSelected(test, { affected, changed }) {
+  if (!affected.some((directory) => test.startsWith(`${directory}/`))) return false;
+  const projects = subjects[test];
+  if (projects === undefined) return true;
+  const isSupport = (/** @type {string} */ file) =>
+    /^(bench|e2e|examples)\//.test(file) && !/\.(test\.ts|md)$/.test(file);
+  return (
+    projects.some((name) => affected.includes(`packages/${name}`)) ||
+    changed.some((file) => file === test || isSupport(file))
+  );
+}
