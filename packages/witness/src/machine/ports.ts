@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { blockPortsMax, claimPortBlock } from '@corral/kit';
 
-/** They lie below those that the system gives to connections (32768 and up). */
-const firstPort = 20_000;
+/** Below the ports that clusters choose long before they bind them (20000 and up), and those of outgoing connections. */
+const firstPort = 10_000;
 
 let given = 0;
 let block: Promise<number> | undefined;
