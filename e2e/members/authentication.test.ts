@@ -81,7 +81,7 @@ describe("the sequence of etcd's authentication guide", () => {
       stdout: 'Authentication Enabled\n',
       stderr:
         'Warning: these v2 keys stay open through the role guest: /* (read, write). To protect them:\n' +
-        "  etcdctl -u root role revoke guest --path '/*' --readwrite\n",
+        "  ETCDCTL_API=2 corral etcdctl -u root role revoke guest --path '/*' --readwrite\n",
     });
     expect(await etcdctl('--user=user0:123 put foo bar')).toEqual(printed('OK\n'));
     expect(await etcdctl('--user=user0:123 get foo')).toEqual(printed('foo\nbar\n'));

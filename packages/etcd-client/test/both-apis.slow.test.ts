@@ -263,7 +263,8 @@ describe.concurrent('on a server with both APIs', () => {
     const shell = await shellOn(ourEtcd, context);
     const faulty = createServer((request, response) => {
       const { url: path = '', method, headers } = request;
-      if (path === '/v3/auth/role/add') request.socket.destroy();
+      if (['/v3/auth/role/add', '/v2/auth/roles/first'].includes(path) && method !== 'GET')
+        request.socket.destroy();
       else {
         const onward = forward(shell.url + path, { method, headers }, (got) => {
           got.pipe(response.writeHead(got.statusCode ?? 500, got.headers));
@@ -282,6 +283,13 @@ describe.concurrent('on a server with both APIs', () => {
     });
     expect(await shell.ok('role add app')).toBe('Role app created\n');
     expect(await shell.ok(`${v3} role list`)).toBe('app\n');
+    expect(await shell.run(`--no-sync --endpoints 127.0.0.1:${port} role add first`)).toEqual({
+      code: 1,
+      stdout: '',
+      stderr: matching(
+        /may or may not have happened.*\nThe v3 API was not changed\. Fix the cause/,
+      ),
+    });
   });
 
   it('watch goes on in the API that allows it', async (context) => {

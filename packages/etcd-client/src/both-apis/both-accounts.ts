@@ -7,9 +7,18 @@ import type { Io } from '../command-line/io.js';
 import { ClientError } from '../errors.js';
 import { skipped } from './accounts.js';
 import type { Accounts, Change, Grant, Outcome } from './accounts.js';
-import { gatewayWarning, v2Warnings, v3Warnings } from './open-keys.js';
+import {
+  commandVariable,
+  gatewayWarning,
+  launcherOf,
+  v2Warnings,
+  v3Warnings,
+} from './open-keys.js';
+import type { Launcher } from './open-keys.js';
 import { V2Accounts } from './v2-accounts.js';
 import { V3Accounts } from './v3-accounts.js';
+
+const retryAdvice = 'Fix the cause and retry the command to complete it.';
 
 export class BothAccounts implements Disposable {
   readonly #v2: V2Accounts;
@@ -17,16 +26,19 @@ export class BothAccounts implements Disposable {
   readonly #own: Accounts;
   readonly #other: Accounts;
   readonly #stderr: Io['stderr'];
+  readonly #launcher: Launcher | undefined;
 
   constructor(
     own: Accounts['api'],
     options: EtcdClientOptions,
-    { signal, stderr }: Pick<Io, 'signal' | 'stderr'>,
+    { signal, stderr, environment }: Pick<Io, 'signal' | 'stderr' | 'environment'>,
   ) {
     this.#v2 = new V2Accounts(options, signal);
     this.#v3 = new V3Accounts(options, signal);
     [this.#own, this.#other] = own === 'v2' ? [this.#v2, this.#v3] : [this.#v3, this.#v2];
     this.#stderr = stderr;
+    const command = environment[commandVariable];
+    this.#launcher = command === undefined ? undefined : launcherOf(command);
   }
 
   /**
@@ -49,6 +61,10 @@ export class BothAccounts implements Disposable {
     try {
       result = await request();
     } catch (error) {
+      if (hasOther && error instanceof ClientError && error.code === 'E_UNKNOWN_OUTCOME') {
+        const state = `The ${other.api} API was not changed.`;
+        throw failure(`${error.message}\n${state} ${retryAdvice}`, error);
+      }
       if (!hasOther || !own.isStateConflict(error)) throw error;
       // v2 refuses a request as a whole when one of its parts is redundant, and scripts know it that way.
       if (own === this.#v2 && (await this.#v2.hasPartOf(change))) throw error;
@@ -140,9 +156,11 @@ export class BothAccounts implements Disposable {
   /** `guest` is undefined when the server lacks the v2 API. */
   #warnOfOpenKeys(outcomes: ReadonlyMap<Accounts, Outcome>, guest: Permissions | undefined): void {
     const warnings = [
-      ...v3Warnings(outcomes.get(this.#v3)?.skipped),
+      ...v3Warnings(outcomes.get(this.#v3)?.skipped, this.#launcher),
       ...(this.#v3.lacksGateway ? [gatewayWarning] : []),
-      ...(guest === undefined ? [] : v2Warnings(outcomes.get(this.#v2)?.skipped, guest)),
+      ...(guest === undefined
+        ? []
+        : v2Warnings(outcomes.get(this.#v2)?.skipped, guest, this.#launcher)),
     ];
     for (const warning of warnings) this.#warn(warning);
   }
@@ -156,7 +174,7 @@ export class BothAccounts implements Disposable {
       const advice =
         change.kind === 'add user'
           ? `To complete it: ETCDCTL_API=${other.api.slice(1)} etcdctl user add ${change.user}`
-          : 'Fix the cause and retry the command to complete it.';
+          : retryAdvice;
       throw failure(`${other.api} API: ${errorText(error)}\n${state} ${advice}`, error);
     }
   }

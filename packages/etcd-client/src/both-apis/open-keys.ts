@@ -14,9 +14,16 @@ import { isUnserved, statusOf } from './served.js';
 type Api = Accounts['api'];
 
 /** The command line that runs etcdctl in one API, for suggested commands. */
-type Launcher = (api: Api) => string;
+export type Launcher = (api: Api) => string;
 
-const plain: Launcher = (api) => `ETCDCTL_API=${api.slice(1)} etcdctl`;
+export function launcherOf(etcdctl: string): Launcher {
+  return (api) => `ETCDCTL_API=${api.slice(1)} ${etcdctl}`;
+}
+
+/** `corral etcdctl` names itself in this variable, since a bare `etcdctl` would not know the cluster. */
+export const commandVariable = 'CORRAL_ETCDCTL_COMMAND';
+
+const plain = launcherOf('etcdctl');
 
 export const gatewayWarning =
   'v3 keys may stay open: the JSON gateway of the server is off, so that API was not changed';
@@ -80,7 +87,7 @@ export async function openKeyWarnings(
   clients: { readonly v2: EtcdClient; readonly v3: Etcd3Client | undefined },
   etcdctl: string,
 ): Promise<readonly string[]> {
-  const launcher: Launcher = (one) => `ETCDCTL_API=${one.slice(1)} ${etcdctl}`;
+  const launcher = launcherOf(etcdctl);
   const why = 'ETCDCTL_API is set';
   const ofV2 = async (): Promise<readonly string[]> => {
     if (await clients.v2.auth.isEnabled()) return v2Warnings(undefined, undefined, launcher);

@@ -14,7 +14,7 @@ import {
   urlsForClients,
 } from '@corral/cluster';
 import type { Cluster, NodeStatus } from '@corral/cluster';
-import { openKeyWarnings } from '@corral/etcd-client/open-keys';
+import { commandVariable, openKeyWarnings } from '@corral/etcd-client/open-keys';
 import { apiOf, needsNoStore } from '@corral/etcd-client/which-api';
 import { ClusterError, shellWord, withMarks } from '@corral/kit';
 import type { Context } from '../../context/context.js';
@@ -46,6 +46,7 @@ export async function runEtcdctl(
   if (api === '3') checkServesV3(cluster.plan);
   const environment = {
     ...given,
+    [commandVariable]: commandOf(cluster),
     ...withMarks({ ETCDCTL_ENDPOINTS: centralNodes(view).flatMap(urlForClients).join(',') }),
   };
   const warnings = chosen === undefined ? [] : await warningsOf(cluster, words, api);
@@ -67,7 +68,11 @@ async function warningsOf(
   const limits = { timeoutMs: 2_000 };
   await using v2 = await cluster.client(limits);
   await using v3 = servesV3(cluster.plan) ? await cluster.etcd3(limits) : undefined;
-  return await openKeyWarnings(`v${api}`, { v2, v3 }, `corral etcdctl${nameFlag(cluster.name)}`);
+  return await openKeyWarnings(`v${api}`, { v2, v3 }, commandOf(cluster));
+}
+
+function commandOf({ name }: Cluster): string {
+  return `corral etcdctl${nameFlag(name)}`;
 }
 
 /** Throws ClusterError E_FAILED. */
