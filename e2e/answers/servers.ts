@@ -94,7 +94,9 @@ async function isReady(url: string, child: ChildProcess): Promise<true | undefin
   if (child.exitCode !== null) throw new Error(`the member ended with ${child.exitCode}`);
   try {
     const { status } = await exchange(url, { method: 'GET', path: '/health' });
-    return status === 200 ? true : undefined;
+    // etcd is healthy before it has decided the cluster's version, and until then it refuses a downgrade differently.
+    const { body } = await exchange(url, { method: 'GET', path: '/version' });
+    return status === 200 && /"etcdcluster":"\d/.test(body) ? true : undefined;
   } catch {
     return undefined;
   }
