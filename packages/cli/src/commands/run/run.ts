@@ -7,6 +7,7 @@ import { ClusterError, seededPrng, shellWord, systemClock } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { tell } from '../../context/context.js';
 import { withUsersPath } from '../../context/users-path.js';
+import { protocolOf } from '../../protocols/choose.js';
 import { UsageError } from '../../render/error.js';
 import { whole } from '../../options/options.js';
 import {
@@ -62,7 +63,7 @@ export async function runCommand(
   if (repeat === 0) throw new UsageError('--repeat 0: at least one run is needed');
   checkBootFlags(flags);
   requireProgram(command, context);
-  const surround = await surroundingsFor(flags, context);
+  const surround = await (await protocolOf(flags)).forRun(flags, context);
   const cluster = await bootTemporaryCluster('run', flags, context);
   let around: Surroundings | undefined;
   try {
@@ -78,24 +79,6 @@ export async function runCommand(
     await around?.close();
     await cluster.down();
   }
-}
-
-/** Throws ClusterError E_PROGRAM_MISSING where Kubernetes is asked for, and is not there. */
-async function surroundingsFor(
-  flags: RunFlags,
-  context: Context,
-): Promise<(cluster: Cluster) => Promise<Surroundings>> {
-  if (flags.kubernetes === true) {
-    const { programsFor, surroundWithKubernetes } = await import('../../kubernetes/around-run.js');
-    const programs = programsFor(flags, context);
-    return (cluster) => surroundWithKubernetes(cluster, programs, context);
-  }
-  return async (cluster) => {
-    await cluster.requests.watch();
-    if (flags.tls === true)
-      return (await import('../../temporary-cluster/tls.js')).openTlsProxy(cluster);
-    return { variables: {}, reset: () => cluster.reset(), close: () => Promise.resolve() };
-  };
 }
 
 async function runAll(

@@ -2,10 +2,8 @@
 import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { dirname, resolve } from 'node:path';
-import type { Cluster } from '@corral/cluster';
 import { errorMessage, exitCodes, shellWord } from '@corral/kit';
 import {
-  etcdProtocol,
   objectOf,
   readAccepted,
   readId,
@@ -17,35 +15,27 @@ import {
   writeFindingsPage,
   writeJunit,
 } from '@corral/search';
-import type { Findings, Protocol, Verdict } from '@corral/search';
+import type { Findings, Verdict } from '@corral/search';
 import { failureKinds } from '@corral/witness';
 import type { Failure, FailureKind } from '@corral/witness';
 import type { Context } from '../../context/context.js';
 import { show, tell } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
-import {
-  bootTemporaryCluster,
-  checkBootFlags,
-  optionsOf,
-  requireProgram,
-} from '../../temporary-cluster/boot.js';
-import type { BootFlags } from '../../temporary-cluster/boot.js';
+import { checkBootFlags, optionsOf, requireProgram } from '../../temporary-cluster/boot.js';
+import type { SearchFlags } from '../../temporary-cluster/protocol.js';
 import type { OpenStage } from '../../temporary-cluster/stage.js';
 import { outputForm } from '../../options/forms.js';
 import type { ResultForm } from '../../options/forms.js';
 import { duration, whole } from '../../options/options.js';
-import { membersToLoseOne } from './etcd/leader-death.js';
-import { EtcdStage } from './etcd/stage.js';
+import { protocolNameOf, protocolOf } from '../../protocols/choose.js';
 
-export type TryFlags = BootFlags & {
+export type TryFlags = SearchFlags & {
   readonly time?: string;
   readonly limit?: string;
   readonly only: readonly string[];
   /** A part of the command line of the program that may be killed. */
   readonly kill?: string;
-  /** A part of the name of the operator's clients. */
-  readonly operator?: string;
   readonly jobs?: string;
   readonly accept?: boolean;
   readonly junit?: string;
@@ -62,7 +52,6 @@ type Wishes = {
   readonly only: readonly Failure[];
   readonly timeMs: number;
   readonly limitMs: number | undefined;
-  readonly canLoseLeader: boolean;
   readonly accepted: ReadonlySet<string>;
   readonly junitPath: string | undefined;
   readonly pagePath: string | undefined;
@@ -76,7 +65,11 @@ export async function runTry(
 ): Promise<number> {
   const wishes = wishesOf(flags, context);
   requireProgram(command, context);
-  const { protocol, openStage } = await settingOf(command, wishes, { flags, context });
+  const { kill } = flags;
+  const options = { kill, command, context, only: wishes.only };
+  const setting = await (await protocolOf(flags)).forSearch(flags, options);
+  const { protocol, openStage, jobsMax = Infinity } = setting;
+  const jobs = Math.min(wishes.jobs, jobsMax);
   const stages: OpenStage[] = [];
   const open = async (): Promise<OpenStage> => {
     const stage = await openStage();
@@ -88,7 +81,7 @@ export async function runTry(
   };
   try {
     const { signal } = context;
-    const found = await searchWhole({ ...wishes, protocol, open, kill: flags.kill, signal, say });
+    const found = await searchWhole({ ...wishes, jobs, protocol, open, kill, signal, say });
     const verdict = await report(found, wishes, { command, flags, context });
     if (verdict === 'broken') return 9;
     if (context.signal.aborted) return 130;
@@ -100,48 +93,15 @@ export async function runTry(
   }
 }
 
-/** Gives the protocol and the stages for the command. Throws ClusterError E_PROGRAM_MISSING. */
-async function settingOf(
-  command: readonly string[],
-  wishes: Wishes,
-  { flags, context }: { flags: TryFlags; context: Context },
-): Promise<{ readonly protocol: Protocol; readonly openStage: () => Promise<OpenStage> }> {
-  const { kill, operator, kubernetes, tls: isTls = false } = flags;
-  // No member fails below an API server, so one is enough.
-  const wanted = kubernetes === true ? { central: '1', ...flags } : flags;
-  const boot = (): Promise<Cluster> => bootTemporaryCluster('try', wanted, context);
-  const options = { boot, kill, command, context };
-  if (kubernetes !== true) {
-    return {
-      protocol: etcdProtocol(wishes),
-      openStage: () => EtcdStage.open({ ...options, isTls }),
-    };
-  }
-  const { KubernetesStage, kubernetesProtocol, programsFor } =
-    await import('../../kubernetes/stage.js');
-  const programs = programsFor(flags, context);
-  return {
-    protocol: kubernetesProtocol({ operator }),
-    openStage: () => KubernetesStage.open(options, programs),
-  };
-}
-
 /** All that can be wrong with them is said before a cluster boots. Throws UsageError. */
 function wishesOf(flags: TryFlags, context: Context): Wishes {
   checkBootFlags(flags);
-  if (flags.operator !== undefined && flags.kubernetes !== true) {
-    throw new UsageError('--operator names a client of an API server: add --kubernetes');
-  }
   // Each has its members and the command.
   const usualJobs = Math.max(1, Math.floor(availableParallelism() / 2));
   const jobs = whole('--jobs', flags.jobs ?? String(usualJobs));
   if (jobs === 0) throw new UsageError('--jobs 0: at least one is needed');
   if (flags.kill?.trim() === '') throw new UsageError('--kill: a part of a command line is needed');
-  const only = flags.only.map((text) => readOnly(text, failureKinds[protocolOf(flags)]));
-  const canLoseLeader = whole('--central', flags.central ?? '3') >= membersToLoseOne;
-  if (!canLoseLeader && only.some(({ kind }) => kind === 'leader-killed')) {
-    throw new UsageError(`leader-killed needs --central ${membersToLoseOne} or more`);
-  }
+  const only = flags.only.map((text) => readOnly(text, failureKinds[protocolNameOf(flags)]));
   if (flags.kill === undefined && only.some(({ kind }) => kind.startsWith('killed-'))) {
     throw new UsageError(
       'killed-before and killed-after need --kill WORD, which says what may die',
@@ -152,7 +112,6 @@ function wishesOf(flags: TryFlags, context: Context): Wishes {
     jobs,
     only,
     ...patienceOf(flags),
-    canLoseLeader,
     accepted: readAccepted(resolve(context.folder, acceptedName)),
     junitPath: reportPath('--junit', flags.junit, context),
     pagePath: reportPath('--page', flags.page, context),
@@ -190,7 +149,7 @@ function patienceOf(flags: TryFlags): {
 } {
   const { time, limit, only } = flags;
   const [usualTimeMs, usualLimitMs] =
-    only.length > 0 ? [Infinity, Infinity] : [searchMs[protocolOf(flags)], undefined];
+    only.length > 0 ? [Infinity, Infinity] : [searchMs[protocolNameOf(flags)], undefined];
   return {
     timeMs: time === undefined ? usualTimeMs : duration('--time', time),
     limitMs: limit === undefined ? usualLimitMs : duration('--limit', limit),
@@ -213,10 +172,6 @@ function reportPath(
     throw new UsageError(`${option} ${name}: ${errorMessage(error)}`);
   }
   throw new UsageError(`${option} ${name}: that is no file`);
-}
-
-function protocolOf({ kubernetes }: TryFlags): keyof typeof failureKinds {
-  return kubernetes === true ? 'kubernetes' : 'etcd';
 }
 
 function readOnly(text: string, kinds: readonly FailureKind[]): Failure {

@@ -2,13 +2,10 @@
 import type { Cluster } from '@corral/cluster';
 import type { Programs, Testbed } from '@corral/kubernetes';
 import type { Attempt, RunOptions } from '@corral/search';
-import { membersOf } from '../temporary-cluster/boot.js';
-import { runUnderTest } from '../temporary-cluster/stage.js';
-import type { OpenStage, StageOptions } from '../temporary-cluster/stage.js';
+import { membersOf } from '../../temporary-cluster/boot.js';
+import { runUnderTest } from '../../temporary-cluster/stage.js';
+import type { OpenStage, StageOptions } from '../../temporary-cluster/stage.js';
 import { startTestbed } from './testbed.js';
-
-export { kubernetesProtocol } from '@corral/search/kubernetes';
-export { programsFor } from './testbed.js';
 
 export class KubernetesStage implements OpenStage {
   readonly #options: StageOptions;

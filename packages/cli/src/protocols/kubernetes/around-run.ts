@@ -4,11 +4,9 @@ import type { Cluster } from '@corral/cluster';
 import { startFailNextFront } from '@corral/dashboard/fail-next';
 import type { Programs } from '@corral/kubernetes';
 import { failureKinds } from '@corral/witness';
-import type { Context } from '../context/context.js';
-import type { Surroundings } from '../temporary-cluster/surroundings.js';
+import type { Context } from '../../context/context.js';
+import type { Surroundings } from '../../temporary-cluster/surroundings.js';
 import { startTestbed } from './testbed.js';
-
-export { programsFor } from './testbed.js';
 
 const returnLimitMs = 60_000;
 /** Only a search knows which processes it may kill. */

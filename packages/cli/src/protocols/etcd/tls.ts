@@ -5,7 +5,7 @@ import { issueCertificates, systemClock, withMarks } from '@corral/kit';
 import type { Cluster } from '@corral/cluster';
 import { Witness } from '@corral/witness';
 import type { Tls } from '@corral/witness';
-import type { Surroundings } from './surroundings.js';
+import type { Surroundings } from '../../temporary-cluster/surroundings.js';
 
 export type Certified = {
   readonly tls: Tls;

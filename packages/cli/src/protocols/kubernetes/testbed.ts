@@ -4,10 +4,10 @@ import { findInstallation } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { Testbed, findPrograms } from '@corral/kubernetes';
 import type { Programs } from '@corral/kubernetes';
-import type { Context } from '../context/context.js';
-import { withUsersPath } from '../context/users-path.js';
-import { membersOf } from '../temporary-cluster/boot.js';
-import type { BootFlags } from '../temporary-cluster/boot.js';
+import type { Context } from '../../context/context.js';
+import { withUsersPath } from '../../context/users-path.js';
+import { membersOf } from '../../temporary-cluster/boot.js';
+import type { BootFlags } from '../../temporary-cluster/boot.js';
 
 /** Nobody waits for a boot to learn that they are missing. Throws ClusterError E_PROGRAM_MISSING. */
 export function programsFor({ controllers }: BootFlags, { environment }: Context): Programs {

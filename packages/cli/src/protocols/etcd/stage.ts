@@ -4,11 +4,11 @@ import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Attempt, RunOptions } from '@corral/search';
 import { FaithfulProxy, Witness } from '@corral/witness';
-import { membersOf } from '../../../temporary-cluster/boot.js';
-import { runUnderTest } from '../../../temporary-cluster/stage.js';
-import type { OpenStage, StageOptions } from '../../../temporary-cluster/stage.js';
-import { certify } from '../../../temporary-cluster/tls.js';
-import type { Certified } from '../../../temporary-cluster/tls.js';
+import { membersOf } from '../../temporary-cluster/boot.js';
+import { runUnderTest } from '../../temporary-cluster/stage.js';
+import type { OpenStage, StageOptions } from '../../temporary-cluster/stage.js';
+import { certify } from './tls.js';
+import type { Certified } from './tls.js';
 import { LeaderDeath } from './leader-death.js';
 
 const returnLimitMs = 60_000;

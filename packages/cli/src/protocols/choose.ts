@@ -1,0 +1,17 @@
+// The one place where flags choose a protocol. Its code is loaded only then.
+import type { ProtocolName } from '@corral/witness';
+import type { BootFlags } from '../temporary-cluster/boot.js';
+import type { CommandProtocol } from '../temporary-cluster/protocol.js';
+
+const loaders: Readonly<Record<ProtocolName, () => Promise<CommandProtocol>>> = {
+  etcd: async () => (await import('./etcd/protocol.js')).etcd,
+  kubernetes: async () => (await import('./kubernetes/protocol.js')).kubernetes,
+};
+
+export function protocolNameOf({ kubernetes }: BootFlags): ProtocolName {
+  return kubernetes === true ? 'kubernetes' : 'etcd';
+}
+
+export function protocolOf(flags: BootFlags): Promise<CommandProtocol> {
+  return loaders[protocolNameOf(flags)]();
+}

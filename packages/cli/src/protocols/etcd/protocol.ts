@@ -1,0 +1,34 @@
+// `corral run` and `corral try` for clients of etcd.
+import { whole } from '../../options/options.js';
+import { UsageError } from '../../render/error.js';
+import { bootTemporaryCluster } from '../../temporary-cluster/boot.js';
+import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
+import { membersToLoseOne } from './leader-death.js';
+
+export const etcd: CommandProtocol = {
+  forRun: (flags) =>
+    Promise.resolve(async (cluster) => {
+      await cluster.requests.watch();
+      if (flags.tls === true) return (await import('./tls.js')).openTlsProxy(cluster);
+      return { variables: {}, reset: () => cluster.reset(), close: () => Promise.resolve() };
+    }),
+
+  async forSearch(flags, { only, ...options }) {
+    if (flags.operator !== undefined) {
+      throw new UsageError('--operator names a client of an API server: add --kubernetes');
+    }
+    const canLoseLeader = whole('--central', flags.central ?? '3') >= membersToLoseOne;
+    if (!canLoseLeader && only.some(({ kind }) => kind === 'leader-killed')) {
+      throw new UsageError(`leader-killed needs --central ${membersToLoseOne} or more`);
+    }
+    const [{ etcdProtocol }, { EtcdStage }] = await Promise.all([
+      import('@corral/search'),
+      import('./stage.js'),
+    ]);
+    const boot = () => bootTemporaryCluster('try', flags, options.context);
+    return {
+      protocol: etcdProtocol({ canLoseLeader }),
+      openStage: () => EtcdStage.open({ ...options, boot, isTls: flags.tls === true }),
+    };
+  },
+};
