@@ -3,7 +3,8 @@
 // runs of a command
 export { searchWhole } from './whole-search.js';
 export type { Attempt, Said } from './runs/attempt.js';
-export type { RunOptions, Stage } from './runs/search.js';
+export type { Invocation } from './runners/runner.js';
+export type { RunOptions, Stage, UsualPort } from './runs/search.js';
 export type { Outcome } from './runs/examine.js';
 export { idOf, readId } from './runs/failure-id.js';
 // what the command speaks

@@ -11,6 +11,7 @@ export { outageMs } from './run/run.js';
 export type { Vocabulary } from './names/vocabulary.js';
 export { haveCommonKeys } from './names/key-ranges.js';
 export { casesOf, racesOf, similarCasesOf } from './etcd/names/cases.js';
+export { conditionUnmet, injectedMark } from './etcd/names/seen.js';
 export type { EtcdSeen } from './etcd/names/seen.js';
 export { classOf, failureKinds } from './names/seen.js';
 export type { Failure, FailureKind, ProtocolName, Seen, Sort } from './names/seen.js';

@@ -15,6 +15,7 @@ export const shortWords: Readonly<Record<FailureKind, string>> = {
   'watch-compacted': 'watch compacted',
   'leader-killed': 'leader killed',
   'no-leader': 'no leader',
+  unavailable: 'unavailable',
   overtaken: 'overtaken',
   'killed-before': 'process killed before',
   'killed-after': 'process killed after',

@@ -1,6 +1,7 @@
 // Examines all failures, side by side on several clusters. Their findings stay when one of them breaks down.
 import { errorMessage, systemClock } from '@corral/kit';
 import type { Failure, Vocabulary } from '@corral/witness';
+import type { Invocation } from '../runners/runner.js';
 import type { Attempt } from './attempt.js';
 import { examine, judgedAnew } from './examine.js';
 import type { Outcome, PlainRuns } from './examine.js';
@@ -19,9 +20,21 @@ export type Usual = {
 /** Where the command runs again and again, each time with an empty store. */
 export interface Stage {
   run(options: RunOptions): Promise<Attempt>;
+  /** How many requests the present run has sent, those that cannot fail included. */
+  requestsSoFar?(): number;
+  /** Where clients look for the server when nobody tells them. Undefined when the user has named an address. */
+  readonly usualPort?: UsualPort | undefined;
+}
+
+export interface UsualPort {
+  readonly number: number;
+  /** Serves the cluster there from now on, also during a run. False when the port is taken. */
+  take(): Promise<boolean>;
 }
 
 export type RunOptions = {
+  /** Default: the user's whole command. */
+  readonly invocation?: Invocation | undefined;
   readonly failure?: Failure | undefined;
   readonly vocabulary?: Vocabulary | undefined;
   readonly spares?: Spares | undefined;

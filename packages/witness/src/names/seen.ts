@@ -20,6 +20,7 @@ export const failureKinds = {
     'watch-compacted',
     'leader-killed',
     'no-leader',
+    'unavailable',
     'late-start',
   ],
   kubernetes: [...ofAll, 'throttled', 'conflict', 'stale-cache', 'watch-expired', 'restarted'],

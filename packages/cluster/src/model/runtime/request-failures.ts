@@ -16,6 +16,7 @@ export const requestFailureKinds = Object.keys({
   'watch-compacted': true,
   'leader-killed': true,
   'no-leader': true,
+  unavailable: true,
   overtaken: true,
 } satisfies Record<RequestFailureKind, true>) as readonly RequestFailureKind[];
 

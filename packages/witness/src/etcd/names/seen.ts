@@ -4,9 +4,14 @@ import type { Seen } from '../../names/seen.js';
 /** The answer to a request whose condition was not met. */
 export const conditionUnmet = 'condition did not hold';
 
+/** Part of each injected error whose text no client acts on: a test that prints it has seen the fault. */
+export const injectedMark = 'injected by corral';
+
 export type EtcdSeen = Seen & {
   /** How many leases the program held then. */
   readonly leases?: number;
+  /** A write that was applied, and put a key, after an injected expiry had taken a key from its client. */
+  readonly isAfterLeaseLoss?: boolean;
   /** It came over the v2 API, whose events cannot be compacted away. */
   readonly isV2?: boolean;
 };

@@ -1,0 +1,85 @@
+// What a search needs from a test runner: its tests, a command for each, and what became of one.
+
+/** A process to start. Every one runs with the variables of the cluster. */
+export type Invocation = {
+  readonly words: readonly string[];
+  /** Default: the directory of the user's command. */
+  readonly cwd?: string;
+  /** On top of the environment of the user's command. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** Values to put in front of variables such as PATH, whose last value only the stage knows. */
+  readonly prepend?: Readonly<Record<string, string>>;
+  /** Receives all of stdout, in place of `Exit.lines`. */
+  readonly stdoutFile?: string;
+};
+
+export type Exit = {
+  readonly code: number;
+  /** The last 2,000 lines of stdout and stderr, without colours and empty lines, each cut at 2,000 characters. */
+  readonly lines: readonly string[];
+};
+
+export type Workbench = {
+  /** The directory of the user's command. */
+  readonly cwd: string;
+  readonly env: Readonly<Record<string, string | undefined>>;
+  /** An empty directory for binaries, plugins and result files. It is removed after the search. */
+  readonly scratch: string;
+  /** Runs something that executes the user's code, such as a listing. It counts against `--time`. */
+  exec(invocation: Invocation): Promise<Exit>;
+  /** Runs a build step, which does not count against `--time`. */
+  compile(invocation: Invocation): Promise<Exit>;
+};
+
+export type Runner = {
+  /** For people: `go test`. */
+  readonly name: string;
+  /** By the command line and small files alone: it starts nothing. */
+  recognizes(command: readonly string[], where: Pick<Workbench, 'cwd' | 'env'>): boolean;
+  /** The tests that the command would run, with its filters applied, in the runner's order. Throws CannotList. */
+  list(command: readonly string[], bench: Workbench): Promise<readonly Test[]>;
+};
+
+export type Test = {
+  /** Unique in the suite, and the same on every machine and under every filter: what `--test` takes. */
+  readonly id: string;
+  /** Tests of a group are alike (file, class, `describe`): a search visits every group before it returns to one. */
+  readonly group: string;
+  /** One run of this test alone. Several may be under way at once, so each has its own result file. */
+  start(): TestRun;
+};
+
+export type TestRun = {
+  readonly invocation: Invocation;
+  /** Never throws: the process may have crashed or been killed. */
+  read(exit: Exit): TestResult;
+};
+
+export type TestResult = {
+  /** `not-run`: the runner selected no such test, or ended before it reported on it. */
+  readonly status: 'passed' | 'failed' | 'skipped' | 'not-run';
+  /** The runner ran it more than once, so that a pass proves nothing. */
+  readonly isRetried?: boolean;
+  /** The first one, where it failed. */
+  readonly failure?: TestFailure;
+  /** Those that only a run reveals, as Go's subtests. A search takes them in place of this test. */
+  readonly subtests?: readonly Test[];
+};
+
+export type TestFailure = {
+  /**
+   * `assertion`: a check of the test did not hold. `error`: an exception or a returned error reached the test.
+   * `timeout`: the runner's own limit. `crash`: a panic, a signal or an uncaught exception outside the test's own flow.
+   */
+  readonly kind: 'assertion' | 'error' | 'timeout' | 'crash';
+  /** With the messages of its causes, without stack frames. */
+  readonly message: string;
+  /** The assertion, or else the innermost place in the test's own file. Relative to the user's directory if below it. */
+  readonly file?: string;
+  readonly line?: number;
+  /** Only where the runner tells: in a hook or fixture, not in the test's body. */
+  readonly phase?: 'set-up' | 'clean-up';
+};
+
+/** Why the tests of a command cannot be run one at a time. The search says so, and runs the whole command. */
+export class CannotList extends Error {}
