@@ -1,5 +1,6 @@
 // Runs the command under test, with a time limit, and keeps the end of its output.
 import { spawn } from 'node:child_process';
+import { closeSync, openSync } from 'node:fs';
 import { constants } from 'node:os';
 import { startableWords, systemClock } from '@corral/kit';
 import { letGo, programError } from '@corral/cluster';
@@ -21,24 +22,28 @@ export async function runCommandUnderTest(
   options: {
     readonly cwd: string;
     readonly env: Readonly<Record<string, string | undefined>>;
+    /** Receives stdout, which is then not in `output`. */
+    readonly stdoutFile?: string | undefined;
     readonly limitMs: number;
     readonly signal: AbortSignal;
   },
 ): Promise<CommandRun> {
-  const { cwd, env, limitMs, signal } = options;
+  const { cwd, env, stdoutFile, limitMs, signal } = options;
   const recorded = new RecordedOutput(undefined, linesMax);
   const from = systemClock.wallTime();
   const begun = systemClock.now();
   // With a group of its own, which is ended as a whole.
   const [file = '', ...words] = startableWords(command);
+  const stdout = stdoutFile === undefined ? 'pipe' : openSync(stdoutFile, 'w');
   const child = spawn(file, words, {
     cwd,
     env: { ...env },
     detached: true,
-    stdio: ['ignore', 'pipe', 'pipe'],
+    stdio: ['ignore', stdout, 'pipe'],
   });
-  child.stdout.pipe(recorded.ends.stdout, { end: false });
-  child.stderr.pipe(recorded.ends.stderr, { end: false });
+  if (stdout !== 'pipe') closeSync(stdout);
+  child.stdout?.pipe(recorded.ends.stdout, { end: false });
+  child.stderr?.pipe(recorded.ends.stderr, { end: false });
   const end = (by: NodeJS.Signals): void => {
     if (child.pid === undefined) return;
     try {

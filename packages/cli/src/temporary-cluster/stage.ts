@@ -1,7 +1,9 @@
 // Each stage of `corral try` has a cluster of its own, and runs the command there.
+import { delimiter, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
-import type { RunOptions, Stage } from '@corral/search';
+import type { Invocation, RunOptions, Stage } from '@corral/search';
 import type { Context } from '../context/context.js';
+import type { Environment } from '../context/proxies.js';
 import { withUsersPath } from '../context/users-path.js';
 import { runCommandUnderTest } from './command-run.js';
 import type { CommandRun } from './command-run.js';
@@ -24,7 +26,7 @@ export interface OpenStage extends Stage {
 
 export async function runUnderTest(
   { command, context }: StageOptions,
-  { limitMs = firstLimitMs, signal = context.signal }: RunOptions,
+  { invocation = { words: command }, limitMs = firstLimitMs, signal = context.signal }: RunOptions,
   around: {
     readonly cluster: Cluster;
     /** In place of those of the members. */
@@ -36,7 +38,28 @@ export async function runUnderTest(
 ): Promise<CommandRun> {
   // By CORRAL_TRY, tests that ask for a failure know that the search chooses what fails.
   const given = { ...withUsersPath(context.environment), PYTHONUNBUFFERED: '1', CORRAL_TRY: '1' };
-  const env = { ...(await environmentIn(around.cluster, given, around.urls)), ...around.variables };
+  const usual = {
+    ...(await environmentIn(around.cluster, given, around.urls)),
+    ...around.variables,
+  };
+  const env = environmentOf(invocation, usual);
+  const { words, cwd = '.', stdoutFile } = invocation;
   await around.begin();
-  return runCommandUnderTest(command, { cwd: context.folder, env, limitMs, signal });
+  return runCommandUnderTest(words, {
+    cwd: resolve(context.folder, cwd),
+    env,
+    stdoutFile,
+    limitMs,
+    signal,
+  });
+}
+
+function environmentOf({ env, prepend = {} }: Invocation, usual: Environment): Environment {
+  const all = { ...usual, ...env };
+  for (const [name, first] of Object.entries(prepend)) {
+    const rest = all[name] ?? '';
+    // An empty entry would stand for the current directory.
+    all[name] = rest === '' ? first : `${first}${delimiter}${rest}`;
+  }
+  return all;
 }

@@ -9,8 +9,8 @@ export class FaithfulProxy {
   #proxy: MemberProxy | undefined;
   /** Sent by clients while it is held. */
   #held: [pair: Pair, bytes: Buffer][] | undefined;
-  /** Somebody has connected. */
-  isUsed = false;
+  /** How many it has accepted. */
+  connections = 0;
 
   /** Throws WitnessError. */
   static async open(options: {
@@ -29,6 +29,11 @@ export class FaithfulProxy {
     return this.#proxy?.url ?? '';
   }
 
+  /** Somebody has connected. */
+  get isUsed(): boolean {
+    return this.connections > 0;
+  }
+
   /** Requests wait from now on. */
   hold(): void {
     this.#held ??= [];
@@ -45,7 +50,7 @@ export class FaithfulProxy {
   }
 
   #join(pair: Pair): void {
-    this.isUsed = true;
+    this.connections += 1;
     pair.client.on('data', (bytes: Buffer) => {
       if (this.#held === undefined) pair.send(pair.member, bytes);
       else this.#held.push([pair, bytes]);

@@ -32,6 +32,7 @@ export class Witness {
   #disguise: Disguise;
   #run: EtcdRun;
   #late: Timer | undefined;
+  #connections = 0;
 
   private constructor({ clock, members, killLeader = cannotKill }: WitnessOptions) {
     this.#clock = clock;
@@ -63,10 +64,16 @@ export class Witness {
     return this.#run.seen;
   }
 
+  /** Accepted since `begin`. Some carry only requests that `seen` leaves out, such as health checks. */
+  get connections(): number {
+    return this.#connections;
+  }
+
   /** A new run begins: connections of the last one end, `seen` is empty. `failure` hits once. */
   begin(run: RunOptions = {}): void {
     this.#late?.cancel();
     this.#run = new EtcdRun(this.#clock, this.#store, run);
+    this.#connections = 0;
     const isLate = run.failure?.kind === 'late-start';
     for (const proxy of this.#proxies) {
       proxy.clear();
@@ -99,7 +106,10 @@ export class Witness {
 
   async #listen(addresses: readonly Address[], tls: Tls | undefined): Promise<void> {
     for (const member of addresses) {
-      const onPair = (pair: Pair): void => beginLink(pair, this.#run, this.#disguise);
+      const onPair = (pair: Pair): void => {
+        this.#connections += 1;
+        beginLink(pair, this.#run, this.#disguise);
+      };
       this.#proxies.push(await MemberProxy.open({ clock: this.#clock, member, onPair, tls }));
     }
     this.#disguise = new Disguise(this.#members, this.urls);

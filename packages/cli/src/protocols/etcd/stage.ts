@@ -34,6 +34,8 @@ export class EtcdStage implements OpenStage {
   #parts: Parts;
   #isUsed = false;
   #isClosed = false;
+  /** The proxies still hold the counts of the previous run. */
+  #isPreparing = false;
 
   private constructor(options: EtcdStageOptions, parts: Parts) {
     this.#options = options;
@@ -46,6 +48,7 @@ export class EtcdStage implements OpenStage {
 
   async run(options: RunOptions = {}): Promise<Attempt> {
     const { failure, vocabulary } = options;
+    this.#isPreparing = true;
     await this.#clear();
     const { cluster, witness, side, certified } = this.#parts;
     const clients = { kill: this.#options.kill };
@@ -53,10 +56,19 @@ export class EtcdStage implements OpenStage {
       cluster,
       urls: witness.urls,
       variables: { ...certified?.variables, CORRAL_DIRECT_ENDPOINTS: side.url },
-      begin: () =>
-        witness.begin({ clients, ...(failure && { failure }), ...(vocabulary && { vocabulary }) }),
+      begin: () => {
+        witness.begin({ clients, ...(failure && { failure }), ...(vocabulary && { vocabulary }) });
+        side.connections = 0;
+        this.#isPreparing = false;
+      },
     });
     return { ...ran, failure, usesDirect: side.isUsed, seen: [...witness.seen] };
+  }
+
+  requestsSoFar(): number {
+    if (this.#isPreparing) return 0;
+    const { witness, side } = this.#parts;
+    return Math.max(witness.seen.length, witness.connections) + side.connections;
   }
 
   /** Brings back the state after a boot, but for hidden keys and users of the v2 API. */

@@ -57,6 +57,12 @@ export class KubernetesStage implements OpenStage {
     return { ...ran, protocol: 'kubernetes', failure, usesDirect, seen: [...seen] };
   }
 
+  requestsSoFar(): number {
+    const { seen, usesDirect } = this.#testbed.witness;
+    // The test's direct reads are not in `seen`.
+    return Math.max(seen.length, usesDirect ? 1 : 0);
+  }
+
   async close(): Promise<void> {
     await this.#testbed[Symbol.asyncDispose]();
     await this.#cluster.down();
