@@ -4,7 +4,7 @@
 export { searchWhole } from './whole-search.js';
 export type { Attempt, Said } from './runs/attempt.js';
 export type { Invocation } from './runners/runner.js';
-export type { RunOptions, Stage, UsualPort } from './runs/search.js';
+export type { RunOptions, Stage, UsualPort } from './runs/stage.js';
 export type { Outcome } from './runs/examine.js';
 export { idOf, readId } from './runs/failure-id.js';
 // what the command speaks

@@ -3,12 +3,13 @@ import { ClusterError, counted, systemClock } from '@corral/kit';
 import type { Failure } from '@corral/witness';
 import { findingsOf } from './findings/findings.js';
 import type { Findings } from './findings/findings.js';
-import { pairsOf } from './runs/pairs.js';
+import { pairsOf } from './plan/pairs.js';
 import { mortalIn, plainRuns, runPlainly } from './runs/plain-runs.js';
 import type { Known } from './runs/plain-runs.js';
 import type { Protocol } from './runs/protocol.js';
 import { search } from './runs/search.js';
-import type { Searched, Stage, Work } from './runs/search.js';
+import type { Searched, Work } from './runs/search.js';
+import type { Stage } from './runs/stage.js';
 
 export type WholeSearch = {
   readonly protocol: Protocol;

@@ -13,6 +13,7 @@ import { tellNotTested } from '@corral/kit/testing';
 import type { Failure } from '@corral/witness';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asTest } from '../src/report/as-test.js';
+import { runOf } from './support/runs.js';
 
 const root = join(import.meta.dirname, '../../..');
 const name = `Txn: if "a\\b" is 'c': put \\x07/$HOME/\${d}/%s%d/\`e\`/ü/日本/😀/\ufeff!`;
@@ -93,7 +94,7 @@ async function runIn(language: Language, url: string, more = {}): Promise<unknow
   const folder = mkdtempSync(join(tmpdir(), 'corral-finding-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(join(root, 'examples/testing'), folder, { recursive: true });
-  const lines = asTest(failure, [language.command])?.lines.join('\n') ?? '';
+  const lines = asTest(failure, [language.command], runOf(''))?.lines.join('\n') ?? '';
   writeFileSync(join(folder, language.file), language.around(lines));
   const [program, ...words] = language.run;
   const env = {

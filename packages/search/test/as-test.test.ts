@@ -1,10 +1,13 @@
 // In which language a finding is given, and what it says there.
 import { describe, expect, it } from 'vitest';
 import type { Failure } from '@corral/witness';
-import { asTest } from '../src/report/as-test.js';
+import { asTest as asTestOf } from '../src/report/as-test.js';
 import { runOf } from './support/runs.js';
 
 const lost: Failure = { name: 'Put queue/0', count: 1, kind: 'answer-lost' };
+
+const asTest = (failure: Failure, command: readonly string[], shown = runOf('')) =>
+  asTestOf(failure, command, shown);
 
 describe('a finding as a test', () => {
   it.each([
@@ -50,8 +53,11 @@ describe('a finding as a test', () => {
     ]);
   });
 
-  it.each<Partial<Failure>>([{ kind: 'late-start' }, { kind: 'killed-after' }, { times: 2 }])(
-    'has nothing for %o, which the HTTP API cannot bring about',
-    (given) => expect(asTest({ ...lost, ...given }, ['go', 'test'])).toBeUndefined(),
+  it.each<Partial<Failure>>([
+    { name: '', kind: 'late-start' },
+    { kind: 'killed-after' },
+    { times: 2 },
+  ])('has nothing for %o, which the HTTP API cannot bring about', (given) =>
+    expect(asTest({ ...lost, ...given }, ['go', 'test'])).toBeUndefined(),
   );
 });

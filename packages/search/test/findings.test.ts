@@ -9,11 +9,11 @@ import { compilingMs, usualLengthMs } from '../src/runs/attempt.js';
 import type { Attempt } from '../src/runs/attempt.js';
 import { examine, judgedAnew } from '../src/runs/examine.js';
 import type { Outcome } from '../src/runs/examine.js';
-import { failedTests, reasonIn } from '../src/runs/failed-tests.js';
+import { failedTests, reasonIn } from '../src/runners/output.js';
 import { readAccepted, writeAccepted } from '../src/findings/accepted.js';
 import { findingsOf } from '../src/findings/findings.js';
 import { verdictOf } from '../src/findings/verdict.js';
-import { pairsOf } from '../src/runs/pairs.js';
+import { pairsOf } from '../src/plan/pairs.js';
 import { idOf, readId } from '../src/runs/failure-id.js';
 import { writeJunit } from '../src/report/junit.js';
 import { objectOf } from '../src/report/object.js';
@@ -30,7 +30,14 @@ function seenOf(given: Partial<Seen> = {}): Seen {
 function attempt(code: number, given: Partial<Attempt> = {}): Attempt {
   const { failure = lost } = given;
   const seen = [seenOf({ failure: failure.kind })];
-  const ran = { from: 0, isHung: false, lengthMs: 500, output: [], seen };
+  const ran = {
+    protocol: 'etcd' as const,
+    from: 0,
+    isHung: false,
+    lengthMs: 500,
+    output: [],
+    seen,
+  };
   return { failure, code, ...ran, ...given };
 }
 
@@ -154,9 +161,9 @@ describe('findings', () => {
 
     expect(alone.findings.map(({ alike }) => alike.length)).toEqual([1]);
     expect(renderFindings(alone, ['go', 'test'])).toContain(`
-    386 ms  Put queue/0   leader killed  <- the failure
+    386 ms  Put queue/0   leader killed  <- the fault
 
-  After that, the program reached no other member. Does it know all addresses?
+  After that, the application reached no other member.
   1 other failure broke it in the same way.
 `);
     expect(both.findings.map(({ alike }) => alike.length)).toEqual([3]);
@@ -250,15 +257,15 @@ describe('the report', () => {
 ✗ Your test ended with 1:
     sent: ["to Bob"]
 
-  The answer to this request was lost, after the store had taken it:
+  The response to this request was lost, after etcd had applied it:
     Put queue/0   (#1)
 
-    386 ms  Put queue/0   taken, answer lost  <- the failure
-    496 ms  Put queue/0   condition did not hold  <- sent again
+    386 ms  Put queue/0   taken, response lost  <- the fault
+    496 ms  Put queue/0   condition did not hold  <- retry
     700 ms  Put queue/0   taken
 
-  The second request met what the first one had done, and the program took that for a failure.
-  It helps to write something that you recognize, and to look for it after an error, and when your condition does not hold: some clients send a request again by themselves.
+  The retry met what the first attempt had done, and took that for a conflict.
+  Make the write idempotent: store an ID of your own with it, and check for that ID after an error or a failed condition. Some clients retry by themselves.
   Failed 3 of 3 times with this failure, 0 of 1 without it.
   Again:  corral try --only 'Put queue/0#1=answer-lost' -- python3 'my test.py'
   In a Python test:  with corral.fail_next("Put queue/0", "answer-lost"):  # from examples/testing/corral.py
@@ -279,7 +286,7 @@ describe('the report', () => {
     const found = findingsOf([brokenBy(lost, { output, seen: [hit, ...noise, later] })], [], none);
 
     expect(renderFindings(found, ['true'])).toContain(`
-    386 ms  A  Put a   taken, answer lost  <- the failure
+    386 ms  A  Put a   taken, response lost  <- the fault
     400 ms  B  Put n0   taken
 `);
     expect(renderFindings(found, ['true'])).toContain(`
@@ -294,7 +301,7 @@ describe('the report', () => {
       renderFindings(findingsOf([brokenBy(lost, shown)], [], none), ['go', 'test']);
 
     expect(reportOf({ usesDirect: false })).toContain(`without it.
-  If your test itself sent this request, let it use CORRAL_DIRECT_ENDPOINTS: none fails there.
+  If the test itself sent this request, point it at CORRAL_DIRECT_ENDPOINTS, which has no faults.
   Again:  corral try `);
     expect(reportOf({ usesDirect: true })).not.toContain('CORRAL_DIRECT_ENDPOINTS');
   });
@@ -303,7 +310,7 @@ describe('the report', () => {
     [
       'that gave up',
       { lengthMs: 412 },
-      `      0 ms  the store refuses connections  <- the failure
+      `      0 ms  the store refuses connections  <- the fault
     412 ms  your program had ended, before the store was there
 
   The program gave up after 0.4 s.
@@ -312,7 +319,7 @@ describe('the report', () => {
     [
       'that never came back',
       { lengthMs: 9_000 },
-      `      0 ms  the store refuses connections  <- the failure
+      `      0 ms  the store refuses connections  <- the fault
    2000 ms  the store takes connections
 
   The store was there after 2.0 s, but the program sent it no request.
@@ -345,13 +352,13 @@ describe('the report', () => {
     const reportOf = (...seen: Seen[]): string =>
       renderFindings(findingsOf([brokenBy(refused, { output, seen })], [], none), ['true']);
 
-    expect(reportOf(hit)).toContain('It helps to try again');
-    expect(reportOf(hit, seenOf({ at: 900 }))).not.toContain('It helps');
+    expect(reportOf(hit)).toContain('Retry the request');
+    expect(reportOf(hit, seenOf({ at: 900 }))).not.toContain('Retry the request');
   });
 
   it.each([
-    ['lease-expired', 'write', 'The leases of the program ended just before this request:'],
-    ['overtaken', 'watch', 'It helps to watch from the revision behind the one that you have read'],
+    ['lease-expired', 'write', "The application's leases expired just before this request:"],
+    ['overtaken', 'watch', 'Watch from the revision after the one that you read'],
   ] as const)('has words of its own for %s at a %s', (kind, sort, words) => {
     const outcome = brokenBy({ ...lost, kind }, { seen: [seenOf({ failure: kind, sort })] });
 
@@ -387,7 +394,7 @@ describe('the report', () => {
 
     expect(renderFindings(found, ['true'])).toBe(
       'Too little was tried: your program survived 1 of 3 failures\n\n' +
-        '✓ survived: answer lost (1)\n- no time for 2 failures, --time gives more:\n' +
+        '✓ survived: response lost (1)\n- no time for 2 failures, --time gives more:\n' +
         '    Put queue/0#2=answer-lost\n    Put queue/0#2=answer-lost\n',
     );
     expect(verdictOf(found)).toBe('untested');

@@ -3,17 +3,24 @@ import { once } from 'node:events';
 import { systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
 import type { Failure } from '@corral/witness';
-import type { Attempt } from '../src/runs/attempt.js';
 import { search } from '../src/runs/search.js';
-import type { Stage } from '../src/runs/search.js';
+import type { Stage } from '../src/runs/stage.js';
 
 const cases = ['a', 'b', 'c', 'd'].map((name): Failure => ({ name, count: 1, kind: 'late-start' }));
-const passed = { from: 0, code: 0, isHung: false, lengthMs: 1, output: [], seen: [] };
+const passed = {
+  protocol: 'etcd' as const,
+  from: 0,
+  code: 0,
+  isHung: false,
+  lengthMs: 1,
+  output: [],
+  seen: [],
+};
 
 /** Its cluster breaks down at that failure. */
 function stageUntil(last = ''): Pick<Stage, 'run'> {
   return {
-    run: (options): Promise<Attempt> =>
+    run: (options) =>
       options.failure?.name === last
         ? Promise.reject(new Error('no leader within 60 s'))
         : Promise.resolve({ ...passed, failure: options.failure }),
@@ -27,7 +34,12 @@ it.each([
   const said: string[] = [];
   const { outcomes, problems } = await search(stages, {
     cases,
-    known: { vocabulary: { paths: [], words: [] }, plain: { tries: 3, failed: 0 }, limitMs: 1 },
+    known: {
+      protocol: 'etcd',
+      vocabulary: { paths: [], words: [] },
+      plain: { tries: 3, failed: 0 },
+      limitMs: 1,
+    },
     end: Infinity,
     signal: new AbortController().signal,
     say: (text) => void said.push(text),
@@ -55,7 +67,12 @@ it('ends the run that is under way when the time is over, and takes nothing from
 
   const { outcomes, problems } = await search([stage], {
     cases,
-    known: { vocabulary: { paths: [], words: [] }, plain: { tries: 3, failed: 0 }, limitMs: 1 },
+    known: {
+      protocol: 'etcd',
+      vocabulary: { paths: [], words: [] },
+      plain: { tries: 3, failed: 0 },
+      limitMs: 1,
+    },
     end: systemClock.now() + 100,
     signal: new AbortController().signal,
     say: () => undefined,

@@ -1,84 +1,131 @@
-// Failures of etcd in words for people.
+// Faults of etcd in words for people.
 import type { FailureKind, Seen } from '@corral/witness';
-import { sentAgain } from '../runs/attempt.js';
+import { retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
-import type { Dialect, FailureWords } from '../runs/protocol.js';
+import type { Dialect, FailureWords } from '../runs/dialect.js';
 import { explainLateStart, momentsOf } from './late-start.js';
 
-const tryAgain = 'try again after a pause, until a time limit of your own is over';
-
+const keepRetrying = 'Retry with a backoff, until a deadline of your own.';
 const inOneWrite =
-  'write in one transaction what belongs together, and to give a lease to what a dead process must not hold';
+  'Write in one transaction what belongs together, and attach a lease to what a dead process must not hold.';
 
-const failureWords: Readonly<Partial<Record<FailureKind, FailureWords>>> = {
+const failureWords: Readonly<Record<FailureKind<'etcd'>, FailureWords>> = {
   'answer-lost': {
-    story: 'The answer to this request was lost, after the store had taken it:',
-    helps:
-      'write something that you recognize, and to look for it after an error, and when your condition does not hold: some clients send a request again by themselves',
+    short: 'response lost',
+    story: 'The response to this request was lost, after etcd had applied it:',
+    advice:
+      'Make the write idempotent: store an ID of your own with it, and check for that ID after an error or a failed condition. Some clients retry by themselves.',
+    arrows: { back: 'broken' },
   },
   refused: {
-    story: 'This request failed, and the store did not take it:',
-    helps: 'try again',
+    short: 'refused',
+    story: 'This request failed, and etcd did not apply it:',
+    advice: 'Retry the request.',
+    advisesRetry: true,
+    arrows: { go: 'broken' },
   },
   'lease-expired': {
-    story: 'The leases of the program ended just before this request:',
-    helps:
-      'let each write demand, in its transaction, that your own key is there, and to begin anew with another lease when it is not',
+    short: 'lease expired',
+    story: "The application's leases expired just before this request:",
+    advice:
+      'Make each write conditional on your own key, and start over with a new lease when that key is gone.',
   },
   'watch-ended': {
+    short: 'watch ended',
     story: 'The watch ended before this event:',
-    helps: 'watch again from the revision behind the last event',
+    advice: 'Resume the watch from the revision after the last event.',
+    arrows: { back: 'broken' },
   },
   'renewal-lost': {
-    story: 'The stream of this renewal ended:',
-    helps: 'renew again, or to ask for a new lease',
+    short: 'renewal lost',
+    story: 'The stream of this lease renewal ended:',
+    advice: 'Open a new stream and renew again, or ask for a new lease.',
+    arrows: { back: 'broken' },
   },
   'watch-compacted': {
-    story: 'The watch ended before this event, and the store was compacted past it:',
-    helps: 'read everything again, and to watch from there',
+    short: 'watch compacted',
+    story: 'The watch ended before this event, and etcd was compacted past it:',
+    advice: 'Read everything again, and watch from that revision.',
+    arrows: { back: 'broken' },
   },
   'leader-killed': {
-    story: 'The leader was killed when this request came, and stayed away:',
-    helps: 'know the addresses of all members',
+    short: 'leader killed',
+    story: 'The leader was killed when this request arrived, and stayed down:',
+    advice: 'Give the client the addresses of all members, and retry.',
+    arrows: { cross: 'store' },
   },
   'no-leader': {
-    story: 'Nobody led for 2 s from this request on:',
-    helps: tryAgain,
+    short: 'no leader',
+    story: 'The cluster had no leader for 2 s from this request on:',
+    advice: keepRetrying,
+    advisesRetry: true,
+  },
+  unavailable: {
+    short: 'unavailable',
+    story: 'All members were unavailable for 2 s from this request on:',
+    advice: keepRetrying,
+    advisesRetry: true,
+    arrows: { go: 'broken', cross: 'store' },
   },
   overtaken: {
-    story: 'While this request was on its way, another request wrote the same key:',
-    helps: 'write in a transaction, on the condition that the key is as you have read it',
+    short: 'overtaken',
+    story: 'While this request was in flight, another client used the same key:',
+    advice: 'Write in a transaction, on the condition that the key is as you read it.',
+    arrows: { go: 'held' },
   },
   'killed-before': {
-    story: 'The process that sent this request was killed before the store got it:',
-    helps: inOneWrite,
+    short: 'process killed before',
+    story: 'The process that sent this request was killed before etcd received it:',
+    advice: inOneWrite,
+    arrows: { go: 'broken', cross: 'client' },
   },
   'killed-after': {
-    story: 'The process that sent this request was killed when the store had taken it:',
-    helps: inOneWrite,
+    short: 'process killed after',
+    story: 'The process that sent this request was killed after etcd had applied it:',
+    advice: inOneWrite,
+    arrows: { back: 'broken', cross: 'client' },
   },
   'late-start': {
-    story: 'The store came up 2 s after the program.',
-    helps: tryAgain,
+    short: 'late start',
+    story: 'etcd came up 2 s after the first attempt to connect.',
+    advice: keepRetrying,
   },
-};
-
-const overtakenWatch: FailureWords = {
-  story: 'While this watch was on its way, another request wrote one of its keys:',
-  helps: 'watch from the revision behind the one that you have read',
 };
 
 export const etcdDialect: Dialect = {
   server: 'Store',
   ofTest:
-    'If your test itself sent this request, let it use CORRAL_DIRECT_ENDPOINTS: none fails there.',
+    'If the test itself sent this request, point it at CORRAL_DIRECT_ENDPOINTS, which has no faults.',
   hasTestLibrary: true,
-  wordsOf: (kind, hit) =>
-    kind === 'overtaken' && hit?.sort === 'watch' ? overtakenWatch : failureWords[kind],
+  wordsOf(kind, hit) {
+    const words = (failureWords as Partial<Record<FailureKind, FailureWords>>)[kind];
+    return words && { ...words, ...(hit && fitted(kind, hit)) };
+  },
   looseName,
   explain,
   momentsOf: (shown) => (shown.failure?.kind === 'late-start' ? momentsOf(shown) : []),
 };
+
+/** Where the usual words are about another sort of request. */
+function fitted(kind: FailureKind, { sort, name }: Seen): Partial<FailureWords> {
+  if (kind === 'overtaken' && sort === 'watch') {
+    return {
+      story: 'While this watch was in flight, another request wrote one of its keys:',
+      advice: 'Watch from the revision after the one that you read.',
+    };
+  }
+  if (kind !== 'answer-lost') return {};
+  if (sort === 'read') {
+    const story = 'The response to this request was lost:';
+    return { story, advice: 'Retry the read.', advisesRetry: true };
+  }
+  if (name === 'LeaseGrant') {
+    return { advice: 'Ask for another lease: the first one expires unused.', advisesRetry: true };
+  }
+  return /^(Delete|DELETE|LeaseRevoke) /.test(name)
+    ? { advice: 'Retry, and treat "not found" as success: the first attempt may have removed it.' }
+    : {};
+}
 
 function explain(shown: Attempt): readonly string[] {
   if (shown.failure?.kind === 'late-start') return explainLateStart(shown);
@@ -87,18 +134,16 @@ function explain(shown: Attempt): readonly string[] {
   const [hit] = hits;
   const last = seen.at(-1);
   if (hit === undefined || last === undefined) return [];
-  const second = sentAgain(hit, seen);
+  const second = retryOf(hit, shown);
   if (hit.failure === 'answer-lost' && second?.answer === 'condition did not hold') {
-    return [
-      'The second request met what the first one had done, and the program took that for a failure.',
-    ];
+    return ['The retry met what the first attempt had done, and took that for a conflict.'];
   }
   if (hit.failure === 'leader-killed' && last === hit) {
-    return ['After that, the program reached no other member. Does it know all addresses?'];
+    return ['After that, the application reached no other member.'];
   }
   if (hits.length > 1 && last === hits.at(-1)) {
     const seconds = ((last.at - hit.at) / 1000).toFixed(1);
-    return [`The program asked ${hits.length} times within ${seconds} s, and gave up.`];
+    return [`The application sent ${hits.length} requests within ${seconds} s, and gave up.`];
   }
   return [];
 }

@@ -2,7 +2,7 @@
 // the program's end, and of its first request, tell what became of them.
 import { outageMs } from '@corral/witness';
 import type { Attempt } from '../runs/attempt.js';
-import type { Moment } from '../runs/protocol.js';
+import type { Moment } from '../runs/dialect.js';
 
 export function momentsOf({ lengthMs, isHung }: Attempt): readonly [Moment, Moment] {
   const refused = { at: 0, text: 'the store refuses connections' };

@@ -8,6 +8,7 @@ import type { Protocol } from '../runs/protocol.js';
 export function etcdProtocol({ canLoseLeader }: { readonly canLoseLeader: boolean }): Protocol {
   const isPossible = ({ kind }: Failure): boolean => canLoseLeader || kind !== 'leader-killed';
   return {
+    name: 'etcd',
     run: 'corral run',
     choose(plain, vocabulary) {
       const seen = plain.at(-1)?.seen ?? [];

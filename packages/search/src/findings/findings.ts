@@ -4,7 +4,7 @@ import type { Failure } from '@corral/witness';
 import type { Attempt } from '../runs/attempt.js';
 import { givesUp } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
-import { failedTests, reasonIn } from '../runs/failed-tests.js';
+import { failedTests, reasonIn } from '../runners/output.js';
 import { idOf } from '../runs/failure-id.js';
 
 const lastRequests = 3;

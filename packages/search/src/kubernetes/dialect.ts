@@ -1,65 +1,97 @@
-// Failures of an API server of Kubernetes in words for people.
+// Faults of a Kubernetes API server in words for people.
 import type { FailureKind } from '@corral/witness';
 import type { Attempt } from '../runs/attempt.js';
-import type { Dialect, FailureWords } from '../runs/protocol.js';
+import type { Dialect, FailureWords } from '../runs/dialect.js';
 
-const again = 'return the error, so that the object is reconciled again';
+const reconcileAgain =
+  'Return the error, so that the object is reconciled again, and make reconciling idempotent.';
 const inAnyOrder =
-  'let each reconciliation look at what is there, and finish what an earlier one has begun';
+  'Let each reconciliation look at what is there, and finish what an earlier one began.';
 
 const failureWords: Readonly<Record<FailureKind<'kubernetes'>, FailureWords>> = {
   'answer-lost': {
-    story: 'The answer to this request was lost, after the API server had taken it:',
-    helps: 'give objects names that follow from their owner, and to take AlreadyExists for success',
+    short: 'response lost',
+    story: 'The response to this request was lost, after the API server had applied it:',
+    advice: reconcileAgain,
+    arrows: { back: 'broken' },
   },
   refused: {
-    story: 'The API server answered this request with 503, and did not take it:',
-    helps: `${again}, and to make a second reconciliation harmless`,
+    short: 'refused',
+    story: 'The API server responded to this request with 503, and did not apply it:',
+    advice: reconcileAgain,
+    advisesRetry: true,
+    arrows: { go: 'broken' },
   },
   throttled: {
-    story: 'The API server answered this request with 429, and did not take it:',
-    helps: 'try again after the time in Retry-After',
+    short: 'throttled',
+    story: 'The API server responded to this request with 429, and did not apply it:',
+    advice: 'Retry after the time in Retry-After.',
+    arrows: { go: 'broken' },
   },
   conflict: {
+    short: 'conflict',
     story: 'Somebody else changed an annotation of the object just before this request:',
-    helps: `${again}, and to make a second reconciliation harmless`,
+    advice: reconcileAgain,
   },
   overtaken: {
-    story: 'While this request was on its way, somebody else wrote the same object:',
-    helps: 'send the resourceVersion that you have read, and to begin anew after a conflict',
+    short: 'overtaken',
+    story: 'While this request was in flight, somebody else wrote the same object:',
+    advice: 'Send the resourceVersion that you read, and start over after a conflict.',
+    arrows: { go: 'held' },
   },
   'stale-cache': {
-    story: 'The cache of the operator was old: events of this kind came 500 ms after this write:',
-    helps:
-      'expect a cache that lacks your own last write: with names that follow from the owner, the API server refuses a second object',
+    short: 'stale cache',
+    story: "The operator's cache was stale: events of this kind came 500 ms after this write:",
+    advice:
+      'Expect a cache that lacks your own last write. If names follow from the owner, the API server refuses a second object.',
   },
   'watch-ended': {
+    short: 'watch ended',
     story: 'The watch ended before this event:',
-    helps: 'watch again from the last resourceVersion',
+    advice: 'Resume the watch from the last resourceVersion.',
+    arrows: { back: 'broken' },
   },
   'watch-expired': {
-    story: 'The watch ended before this event, and could not go on from there (410):',
-    helps: 'list again, and to act on what is there and what is gone, not on single events',
+    short: 'watch expired',
+    story: 'The watch ended before this event, and could not be resumed (410):',
+    advice: 'List again, and act on what is there and what is gone, not on single events.',
+    arrows: { back: 'broken' },
   },
   restarted: {
+    short: 'server away',
     story: 'The API server was away for 2 s from this request on:',
-    helps: 'try again after a pause, requests as well as watches',
+    advice: 'Retry requests and watches with a backoff.',
+    arrows: { go: 'broken', cross: 'store' },
   },
   'killed-before': {
-    story: 'The process that sent this request was killed before the API server got it:',
-    helps: inAnyOrder,
+    short: 'process killed before',
+    story: 'The process that sent this request was killed before the API server received it:',
+    advice: inAnyOrder,
+    arrows: { go: 'broken', cross: 'client' },
   },
   'killed-after': {
-    story: 'The process that sent this request was killed when the API server had taken it:',
-    helps: inAnyOrder,
+    short: 'process killed after',
+    story: 'The process that sent this request was killed after the API server had applied it:',
+    advice: inAnyOrder,
+    arrows: { back: 'broken', cross: 'client' },
   },
+};
+
+/** For a lost response, by the verb that begins the request's name. */
+const adviceByVerb: Readonly<Partial<Record<string, string>>> = {
+  create: 'Derive the names of objects from their owner, and treat AlreadyExists as success.',
+  delete: 'Treat NotFound as success: the first attempt may have deleted the object.',
 };
 
 export const kubernetesDialect: Dialect = {
   server: 'Server',
   ofTest: 'If your test itself sent this request, give its client a user agent of its own.',
   hasTestLibrary: false,
-  wordsOf: (kind) => (failureWords as Partial<Record<FailureKind, FailureWords>>)[kind],
+  wordsOf(kind, hit) {
+    const words = (failureWords as Partial<Record<FailureKind, FailureWords>>)[kind];
+    const [verb = ''] = kind === 'answer-lost' ? (hit?.name.split(' ') ?? []) : [];
+    return words && { ...words, advice: adviceByVerb[verb] ?? words.advice };
+  },
   explain,
   looseName: (name) => name,
   momentsOf: () => [],

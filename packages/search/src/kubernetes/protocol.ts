@@ -17,6 +17,7 @@ export function kubernetesProtocol({
     return rolesOf(plain.flatMap(seenIn), { usesDirect, word: operator });
   };
   return {
+    name: 'kubernetes',
     run: 'corral run --kubernetes',
     choose(plain, vocabulary) {
       const roles = rolesIn(plain);

@@ -3,7 +3,7 @@
 // with it, or ignores it while it cleans up.
 import type { Failure } from '@corral/witness';
 import { unavailable } from '@corral/witness/kubernetes';
-import { sentAgain } from '../runs/attempt.js';
+import { retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import { idOf } from '../runs/failure-id.js';
 import type { Screen } from '../runs/protocol.js';
@@ -41,7 +41,7 @@ function showsTest(refused: Attempt): boolean {
   const hit = seen.find(({ failure }) => failure !== undefined);
   if (hit === undefined) return false;
   if (code !== 0) return hasFailedWithIt(refused);
-  return errorsIn(refused).length === 0 && sentAgain(hit, seen) === undefined;
+  return errorsIn(refused).length === 0 && retryOf(hit, refused) === undefined;
 }
 
 function hasFailedWithIt(attempt: Attempt): boolean {

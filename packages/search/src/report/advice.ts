@@ -1,8 +1,9 @@
 // Why a failure has broken a program, and what helps: a sentence for each line.
 import { counted } from '@corral/kit';
 import type { Finding } from '../findings/findings.js';
-import { sentAgain } from '../runs/attempt.js';
+import { retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
+import type { Outcome } from '../runs/examine.js';
 import { dialectOf, wordsOf } from './words.js';
 
 export function adviceOn({ outcome, alike, givesUp }: Finding): readonly string[] {
@@ -14,22 +15,22 @@ export function adviceOn({ outcome, alike, givesUp }: Finding): readonly string[
     ...(givesUp
       ? [`${why}${counted(alike.length, 'other failure')} broke it in the same way.`]
       : []),
-    ...(hasTriedAgain(shown) ? [] : [`It helps to ${wordsOf(outcome).helps}.`]),
+    ...adviceFor(outcome),
     `Failed ${failed} of ${tries} times with this failure, ${plainFailed} of ${plainTries} without it.`,
     ...ofTest(shown),
   ];
 }
 
-/** It did what would have helped, and failed all the same. */
-function hasTriedAgain({ failure, seen }: Attempt): boolean {
-  if (failure?.kind !== 'refused' && failure?.kind !== 'no-leader') return false;
-  const hit = seen.find((one) => one.failure !== undefined);
-  return hit !== undefined && sentAgain(hit, seen) !== undefined;
+function adviceFor(outcome: Outcome): readonly string[] {
+  const { advice, advisesRetry = false } = wordsOf(outcome);
+  const hit = outcome.shown.seen.find((one) => one.failure !== undefined);
+  const hasRetried = hit !== undefined && retryOf(hit, outcome.shown) !== undefined;
+  return advisesRetry && hasRetried ? [] : [advice];
 }
 
 /** Nobody can tell requests of a test from those of its program, unless the test uses the other address. */
 function ofTest(shown: Attempt): readonly string[] {
   const { failure, usesDirect } = shown;
-  if (usesDirect !== false || failure?.kind === 'late-start') return [];
+  if (usesDirect !== false || failure?.name === '') return [];
   return [dialectOf(shown).ofTest];
 }

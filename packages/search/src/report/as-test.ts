@@ -30,12 +30,12 @@ const languages: readonly Language[] = [
 export function asTest(
   failure: Failure,
   command: readonly string[],
-  shown?: Attempt,
+  shown: Attempt,
 ): AsTest | undefined {
   const { kind, count, times = 1 } = failure;
-  if (kind === 'late-start' || kind.startsWith('killed-') || times > 1) return undefined;
+  if (failure.name === '' || kind.startsWith('killed-') || times > 1) return undefined;
   const dialect = dialectOf(shown);
-  const name = shown === undefined ? failure.name : dialect.looseName(failure.name, shown);
+  const name = dialect.looseName(failure.name, shown);
   const language = languageOf(command);
   const give = language === vitest && !dialect.hasTestLibrary ? inJavaScript : language?.give;
   const { where, lines } = (give ?? inShell)({ ...failure, name });

@@ -5,7 +5,7 @@ import type { Failure } from '@corral/witness';
 import type { Finding } from '../findings/findings.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Outcome } from '../runs/examine.js';
-import { failedTests, reasonIn } from '../runs/failed-tests.js';
+import { failedTests, reasonIn } from '../runners/output.js';
 import { idOf } from '../runs/failure-id.js';
 import { adviceOn } from './advice.js';
 import { asTest } from './as-test.js';
@@ -24,7 +24,7 @@ export function renderFinding(
   const { failure, shown } = finding.outcome;
   const { story } = wordsOf(finding.outcome);
   const name =
-    failure.kind === 'late-start'
+    failure.name === ''
       ? ''
       : `    ${failure.name}   (#${failure.count}${failure.times === 2 ? ', and when it was sent again' : ''})\n`;
   const again = againWith(failure, command, options);

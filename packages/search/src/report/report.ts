@@ -7,7 +7,7 @@ import { isSuspect } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import { idOf, requestsOf } from '../runs/failure-id.js';
 import { renderFinding, renderSuspect } from './finding.js';
-import { ofTestSaid, ratesOf, shortWords } from './words.js';
+import { ofTestSaid, ratesOf, wordsOf } from './words.js';
 
 /** More findings than fit on a screen begin with a list. */
 const unlistedMost = 3;
@@ -68,17 +68,17 @@ function sentInstead({ failure, shown }: Outcome): readonly string[] {
     : ['  It sent:\n', ...near.slice(0, nearMost).map(({ name }) => `    ${name}\n`)];
 }
 
-function lineOfFinding({ outcome: { failure } }: Finding): string {
-  const { name, kind } = failure;
-  const of = kind === 'late-start' ? '' : `: ${name}`;
-  return `  ✗ ${shortWords[kind]}${of}\n`;
+function lineOfFinding({ outcome }: Finding): string {
+  const { name } = outcome.failure;
+  const of = name === '' ? '' : `: ${name}`;
+  return `  ✗ ${wordsOf(outcome).short}${of}\n`;
 }
 
 function summary(what: string, outcomes: readonly Outcome[]): readonly string[] {
   if (outcomes.length === 0) return [];
   const counts = new Map<string, number>();
-  for (const { failure } of outcomes) {
-    const short = shortWords[failure.kind];
+  for (const outcome of outcomes) {
+    const { short } = wordsOf(outcome);
     counts.set(short, (counts.get(short) ?? 0) + 1);
   }
   return [`${what}: ${[...counts].map(([short, count]) => `${short} (${count})`).join(', ')}\n`];

@@ -1,7 +1,7 @@
 // The requests that tell how a failure did harm, with the client that sent each.
 import { haveCommonKeys } from '@corral/witness';
 import type { Seen } from '@corral/witness';
-import { cameFirst, sentAgain } from '../runs/attempt.js';
+import { cameFirst, retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import { dialectOf, saidOf } from './words.js';
 
@@ -15,22 +15,25 @@ export function traceOf(shown: Attempt): string {
   const { seen, failure } = shown;
   const hit = seen.find((one) => one.failure !== undefined);
   const isHeld = failure?.kind === 'overtaken';
-  const second = hit && (isHeld ? cameFirst : sentAgain)(hit, seen);
-  const secondMark = isHeld ? '  <- the other one' : '  <- sent again';
+  const second = hit && (isHeld ? cameFirst : retryOf)(hit, shown);
+  const secondMark = isHeld ? '  <- the other one' : '  <- retry';
   const rows = rowsOf(seen, hit);
   const chosen = chosenOf(rows, hit);
   const hasClients = new Set(seen.map(({ client }) => client)).size > 1;
-  const moments = dialectOf(shown).momentsOf(shown);
+  const dialect = dialectOf(shown);
+  const moments = dialect.momentsOf(shown);
   const told = moments.map((one, i) => {
-    return lineOf(one.at, `${one.text}${i === 0 ? '  <- the failure' : ''}`);
+    return lineOf(one.at, `${one.text}${i === 0 ? '  <- the fault' : ''}`);
   });
   const requests = chosen.map((at, i) => {
     const { first, last, times } = rows[at] as Row;
     const gap = i > 0 && at > (chosen[i - 1] ?? 0) + 1 ? `${'…'.padStart(10)}\n` : '';
     const client = hasClients ? `${first.client ?? '?'}  ` : '';
     const more = times === 1 ? '' : `, ${times} times until ${Math.round(last.at)} ms`;
-    const mark = first === hit ? '  <- the failure' : first === second ? secondMark : '';
-    return gap + lineOf(first.at, `${client}${first.text}   ${saidOf(first)}${more}${mark}`);
+    const mark = first === hit ? '  <- the fault' : first === second ? secondMark : '';
+    return (
+      gap + lineOf(first.at, `${client}${first.text}   ${saidOf(first, dialect)}${more}${mark}`)
+    );
   });
   return [...told, ...requests].join('');
 }
@@ -73,5 +76,10 @@ function lineOf(at: number, text: string): string {
 }
 
 function saysSame(one: Seen, other: Seen): boolean {
-  return one.text === other.text && one.client === other.client && saidOf(one) === saidOf(other);
+  return (
+    one.text === other.text &&
+    one.client === other.client &&
+    one.answer === other.answer &&
+    one.failure === other.failure
+  );
 }

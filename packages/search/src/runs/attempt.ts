@@ -6,8 +6,7 @@ import type { Failure, ProtocolName, Seen } from '@corral/witness';
 export type Said = { readonly at: number; readonly text: string };
 
 export type Attempt = {
-  /** Default: etcd. */
-  readonly protocol?: ProtocolName;
+  readonly protocol: ProtocolName;
   readonly failure: Failure | undefined;
   /** Wall time of its start, in milliseconds. */
   readonly from: number;
@@ -32,7 +31,7 @@ export function compilingMs(plain: readonly Pick<Attempt, 'lengthMs'>[]): number
 }
 
 /** The first request after `hit` in which its client asks for the same. */
-export function sentAgain(hit: Seen, seen: readonly Seen[]): Seen | undefined {
+export function retryOf(hit: Seen, { seen }: Attempt): Seen | undefined {
   const later = seen.filter(({ at }) => at > hit.at);
   // A script starts another process of the same words for it, which is another client.
   const isGone = hit.process !== undefined && later.every(({ client }) => client !== hit.client);
@@ -43,7 +42,7 @@ export function sentAgain(hit: Seen, seen: readonly Seen[]): Seen | undefined {
 }
 
 /** The first request after `hit` that has written one of its keys. */
-export function cameFirst(hit: Seen, seen: readonly Seen[]): Seen | undefined {
+export function cameFirst(hit: Seen, { seen }: Attempt): Seen | undefined {
   const later = seen.slice(seen.indexOf(hit) + 1);
   return later.find(({ wrote = [] }) => haveCommonKeys(wrote, hit.keys ?? []));
 }

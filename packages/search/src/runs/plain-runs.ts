@@ -5,7 +5,8 @@ import type { Seen } from '@corral/witness';
 import { compilingMs, usualLengthMs } from './attempt.js';
 import type { Attempt } from './attempt.js';
 import type { Choice, Protocol } from './protocol.js';
-import type { Stage, Usual } from './search.js';
+import type { Usual } from './search.js';
+import type { Stage } from './stage.js';
 
 /** Clients pause by themselves after a failure: npm's `etcd3` for 5 s, Python's gRPC for 10 s. */
 const patienceMs = 20_000;
@@ -39,7 +40,8 @@ export async function runPlainly(
   while (runs.length < plainRuns || passed.length === 0) {
     // The first run may have to compile.
     const isLimited = limitMs === Infinity || runs.length > 0;
-    const run = await stage.run(limitMs !== undefined && isLimited ? { limitMs } : {});
+    const ran = await stage.run(limitMs !== undefined && isLimited ? { limitMs } : {});
+    const run = { ...ran, protocol: protocol.name };
     runs.push(run);
     if (run.code === 0) passed.push(run);
     if (passed.length > 0 || runs.length < 2) continue;
@@ -58,6 +60,7 @@ export async function runPlainly(
   }
   const failed = runs.length - passed.length;
   return {
+    protocol: protocol.name,
     vocabulary: vocabulary(),
     last,
     choice,

@@ -1,8 +1,9 @@
 // A search and its reports know the protocol of a program by these interfaces.
-import type { Failure, FailureKind, Seen, Vocabulary } from '@corral/witness';
+import type { Failure, ProtocolName, Vocabulary } from '@corral/witness';
 import type { Attempt } from './attempt.js';
 
 export interface Protocol {
+  readonly name: ProtocolName;
   /** Runs a command that speaks it, without failures. */
   readonly run: `corral run${'' | ` ${string}`}`;
   /** The failures that are worth a run, from runs without any. */
@@ -32,31 +33,3 @@ export type RunWith = (failure?: Failure) => Promise<Attempt>;
 
 /** Finds out whose the request of a failure is. Gives what examines it, and nothing for one of the test. */
 export type Screen = (failure: Failure, run: RunWith) => Promise<RunWith | undefined>;
-
-export type FailureWords = {
-  /** A sentence before the name of the request. */
-  readonly story: string;
-  /** Behind "It helps to". */
-  readonly helps: string;
-};
-
-/** What happened beside the requests, on their time axis. */
-export type Moment = { readonly at: number; readonly text: string };
-
-/** How reports speak of it. */
-export interface Dialect {
-  /** Above the lane of those who answer. */
-  readonly server: string;
-  /** For a finding whose request may be the test's own. */
-  readonly ofTest: string;
-  /** `cluster.failNext` lets its requests fail. */
-  readonly hasTestLibrary: boolean;
-  /** `hit` is the request that failed. */
-  wordsOf(kind: FailureKind, hit: Seen | undefined): FailureWords | undefined;
-  /** Why the run failed, only where its trace proves that. */
-  explain(shown: Attempt): readonly string[];
-  /** For a test: with stars for what a mend is likely to change, as far as it still names the request that failed. */
-  looseName(name: string, shown: Attempt): string;
-  /** The first one is the failure. */
-  momentsOf(shown: Attempt): readonly Moment[];
-}

@@ -1,47 +1,21 @@
 // Examines all failures, side by side on several clusters. Their findings stay when one of them breaks down.
 import { errorMessage, systemClock } from '@corral/kit';
-import type { Failure, Vocabulary } from '@corral/witness';
-import type { Invocation } from '../runners/runner.js';
+import type { Failure, ProtocolName, Vocabulary } from '@corral/witness';
 import type { Attempt } from './attempt.js';
 import { examine, judgedAnew } from './examine.js';
 import type { Outcome, PlainRuns } from './examine.js';
 import { idOf } from './failure-id.js';
 import type { Screen, Spares } from './protocol.js';
+import type { Stage } from './stage.js';
 
 /** All that plain runs have in common. */
 export type Usual = {
+  readonly protocol: ProtocolName;
   readonly vocabulary: Vocabulary;
   /** A run that takes longer hangs. */
   readonly limitMs: number;
   /** It grows while a search goes on. */
   readonly plain: PlainRuns;
-};
-
-/** Where the command runs again and again, each time with an empty store. */
-export interface Stage {
-  run(options: RunOptions): Promise<Attempt>;
-  /** How many requests the present run has sent, those that cannot fail included. */
-  requestsSoFar?(): number;
-  /** Where clients look for the server when nobody tells them. Undefined when the user has named an address. */
-  readonly usualPort?: UsualPort | undefined;
-}
-
-export interface UsualPort {
-  readonly number: number;
-  /** Serves the cluster there from now on, also during a run. False when the port is taken. */
-  take(): Promise<boolean>;
-}
-
-export type RunOptions = {
-  /** Default: the user's whole command. */
-  readonly invocation?: Invocation | undefined;
-  readonly failure?: Failure | undefined;
-  readonly vocabulary?: Vocabulary | undefined;
-  readonly spares?: Spares | undefined;
-  /** Ends it when it takes longer. */
-  readonly limitMs?: number;
-  /** Ends it; default: the command's own. */
-  readonly signal?: AbortSignal;
 };
 
 export type Work = {
@@ -79,8 +53,10 @@ export async function search(stages: readonly Stage[], work: Work): Promise<Sear
   const problems: Error[] = [];
   const working = new Set(stages);
   const searchOn = async (stage: Stage, waiting: Failure[]): Promise<void> => {
-    const run = (failure?: Failure): Promise<Attempt> =>
-      stage.run({ failure, vocabulary, spares, limitMs, signal });
+    const run = async (failure?: Failure): Promise<Attempt> => ({
+      ...(await stage.run({ failure, vocabulary, spares, limitMs, signal })),
+      protocol: work.known.protocol,
+    });
     for (let next = waiting.shift(); next !== undefined && !isOver(); next = waiting.shift()) {
       try {
         const screened = screen === undefined ? run : await screen(next, run);

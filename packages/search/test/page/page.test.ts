@@ -2,6 +2,7 @@
 import type { FailureKind } from '@corral/witness';
 import { describe, expect, it } from 'vitest';
 import { findingsOf } from '../../src/findings/findings.js';
+import { etcdDialect } from '../../src/etcd/dialect.js';
 import { arrowsOf } from '../../src/report/page/arrows.js';
 import { brokenBy, findingsIn, pageOf, recorded, runOf } from '../support/runs.js';
 
@@ -17,12 +18,12 @@ describe('the page of a finding', () => {
     const html = pageOf(found, command);
     const told = [
       '1 of 8 failures breaks your program',
-      'The answer to this request was lost, after the store had taken it:',
+      'The response to this request was lost, after etcd had applied it:',
       'each letter is sent',
       '- &#39;to Ann&#39;,',
-      'The second request met what the first one had done',
-      'the failure Txn: if jobs/0 exists: delete jobs/0 condition held, answer lost',
-      'sent again first difference Txn: if jobs/0 exists: delete jobs/0 condition did not hold',
+      'The retry met what the first attempt had done, and took that for a conflict.',
+      'the fault Txn: if jobs/0 exists: delete jobs/0 condition held, response lost',
+      'retry first difference Txn: if jobs/0 exists: delete jobs/0 condition did not hold',
       'The same run without it',
       'corral try --only &#39;Txn: if jobs/0 exists: delete jobs/0#1=answer-lost&#39; -- node --test jobs.test.js',
       'Survived: 7',
@@ -61,7 +62,7 @@ describe('the page of a finding', () => {
     );
 
     expect(wordsOf(pageOf(findingsIn([run])))).toMatch(
-      /the failure Put stock held back .* came first Put stock taken .* A Put stock goes on taken .* Get y/,
+      /the fault Put stock held back .* came first Put stock taken .* A Put stock goes on taken .* Get y/,
     );
   });
 
@@ -92,7 +93,7 @@ it('several findings have a list that leads to them', () => {
   );
   const links = [...html.matchAll(/<a href="#([\w-]+)">([^<]+)/g)];
 
-  expect(links.map(([, , text]) => text)).toEqual(['refused: Put a', 'answer lost: Put b']);
+  expect(links.map(([, , text]) => text)).toEqual(['refused: Put a', 'response lost: Put b']);
   for (const [, id] of links) expect(html).toContain(`<section class="finding" id="${id}"`);
 });
 
@@ -116,5 +117,5 @@ it.each<[string, ReturnType<typeof arrowsOf>]>([
 ])('draws the failure %s', (kind, arrows) => {
   const [seen] = runOf('Put a -> taken').seen;
 
-  expect(arrowsOf({ ...seen!, failure: kind as FailureKind })).toEqual(arrows);
+  expect(arrowsOf({ ...seen!, failure: kind as FailureKind }, etcdDialect)).toEqual(arrows);
 });

@@ -23,7 +23,7 @@ describe('two runs', () => {
       'Put b | ',
       ' | Put c',
       'Put d | Put d',
-      'the command ended with 0 | the command ended with 0',
+      'the command exited with 0 | the command exited with 0',
     ]);
   });
 
@@ -40,19 +40,19 @@ describe('two runs', () => {
       'a second request that met the first one',
       'Txn a -> condition held !answer-lost\nTxn a -> condition did not hold',
       'Txn a -> condition held',
-      'Txn a came only with the failure: condition did not hold',
+      'Txn a came only with the fault: condition did not hold',
     ],
     [
       'a write that happened twice',
       'Put a -> taken !answer-lost\nPut a -> taken',
       'Put a -> taken',
-      'Put a came only with the failure: taken',
+      'Put a came only with the fault: taken',
     ],
     [
       'an event that never came, and not the watch that was begun anew',
       'Watch a -> watching\nEvent a !watch-ended\nWatch a -> watching',
       'Watch a -> watching\nEvent a -> delivered\nEvent b -> delivered',
-      'Event b came only without the failure',
+      'Event b came only without the fault',
     ],
     [
       'another answer',

@@ -37,7 +37,14 @@ export function runOf(text: string, given: Partial<Attempt> = {}): Attempt {
       ...(sort === 'write' && { wrote: keys }),
     };
   });
-  const ended = { from: 0, code: 0, isHung: false, lengthMs: lines.length, output: [] };
+  const ended = {
+    protocol: 'etcd' as const,
+    from: 0,
+    code: 0,
+    isHung: false,
+    lengthMs: lines.length,
+    output: [],
+  };
   return { failure: undefined, ...ended, seen, ...given };
 }
 

@@ -62,7 +62,7 @@ export class EtcdStage implements OpenStage {
         this.#isPreparing = false;
       },
     });
-    return { ...ran, failure, usesDirect: side.isUsed, seen: [...witness.seen] };
+    return { ...ran, protocol: 'etcd', failure, usesDirect: side.isUsed, seen: [...witness.seen] };
   }
 
   requestsSoFar(): number {

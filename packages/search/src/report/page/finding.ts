@@ -2,7 +2,7 @@
 import { escapeHtml } from '@corral/checker';
 import type { Finding } from '../../findings/findings.js';
 import type { Attempt } from '../../runs/attempt.js';
-import { failedTests, reasonIn } from '../../runs/failed-tests.js';
+import { failedTests, reasonIn } from '../../runners/output.js';
 import { idOf } from '../../runs/failure-id.js';
 import { adviceOn } from '../advice.js';
 import { asTest } from '../as-test.js';

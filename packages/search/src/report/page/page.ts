@@ -6,7 +6,7 @@ import type { Findings } from '../../findings/findings.js';
 import { judge } from '../../findings/verdict.js';
 import type { Outcome } from '../../runs/examine.js';
 import { idOf } from '../../runs/failure-id.js';
-import { shortWords } from '../words.js';
+import { wordsOf } from '../words.js';
 import { arrowSymbols } from './arrow-symbols.js';
 import { renderFinding } from './finding.js';
 import { pictureStyle } from './style.js';
@@ -22,8 +22,9 @@ export function writeFindingsPage(
 ): void {
   const broken = found.findings.filter(({ isAccepted }) => !isAccepted);
   const title = ['corral try', ...options, '--', ...command].join(' ');
-  const links = broken.map(({ outcome: { failure } }, i) => {
-    const short = shortWords[failure.kind];
+  const links = broken.map(({ outcome }, i) => {
+    const { failure } = outcome;
+    const { short } = wordsOf(outcome);
     const text = failure.name === '' ? short : `${short}: ${failure.name}`;
     return `<li><a href="#finding-${i + 1}">${escapeHtml(text)}</a></li>`;
   });

@@ -41,7 +41,7 @@ export function drawRuns(shown: Attempt, plain: Attempt | undefined, id: string)
   const classes = ['runs', ...(lanes.length > fewLanes ? ['many'] : [])];
   // Beside the lines of the picture there is one for the names of the runs, and one for those of the lanes.
   const size = `--lanes:${lanes.length};--rows:${parts.length + 2}`;
-  const first = draw('shown', 'With the failure', shown);
+  const first = draw('shown', 'With the fault', shown);
   if (plain === undefined)
     return `<div class="${classes.join(' ')}" style="${size}">${first}</div>`;
   return [
@@ -60,7 +60,7 @@ function clientsIn(steps: readonly Step[]): readonly string[] {
 
 function sentenceOn(difference: Difference | undefined, id: string): string {
   return difference === undefined
-    ? 'Apart from the failure, both runs wrote the same, and got the same answers.'
+    ? 'Apart from the fault, both runs wrote the same, and got the same responses.'
     : `First difference: <a href="#${id}">${escapeHtml(difference.text)}</a>`;
 }
 

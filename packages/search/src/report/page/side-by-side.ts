@@ -81,10 +81,10 @@ export function firstDifference(rows: readonly Row[]): Difference | undefined {
     }
     if (shown !== undefined && isNew(shown, ids.plain) && !isMended(shown)) {
       const answer = shown.said === '' ? '' : `: ${shown.said}`;
-      return { row, text: `${shown.text} came only with the failure${answer}` };
+      return { row, text: `${shown.text} came only with the fault${answer}` };
     }
     if (plain !== undefined && isNew(plain, ids.shown)) {
-      return { row, text: `${plain.text} came only without the failure` };
+      return { row, text: `${plain.text} came only without the fault` };
     }
   }
   return undefined;

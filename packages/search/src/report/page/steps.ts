@@ -1,10 +1,10 @@
 // A run as the steps that its picture has, from top to bottom.
 import type { Seen } from '@corral/witness';
-import { cameFirst, sentAgain } from '../../runs/attempt.js';
+import { cameFirst, retryOf } from '../../runs/attempt.js';
 import type { Attempt } from '../../runs/attempt.js';
+import type { Arrows, Dialect } from '../../runs/dialect.js';
 import { dialectOf, saidOf } from '../words.js';
 import { arrowsOf } from './arrows.js';
-import type { Arrows } from './arrows.js';
 
 export type Step = {
   /** Milliseconds since the start of the run. */
@@ -27,31 +27,33 @@ export type Step = {
 
 /** Its end is the last step. */
 export function stepsOf(run: Attempt): readonly Step[] {
-  const { seen, lengthMs } = run;
+  const { lengthMs } = run;
   const moments = dialectOf(run).momentsOf(run);
   const told = moments.map((one, i): Step => {
     const isHit = i === 0;
     return { ...one, ...plainly, isHit, ...(isHit && { mark: marks.hit, arrows: notThere }) };
   });
-  const steps = [...told, ...requestsOf(seen)].toSorted((a, b) => a.at - b.at);
+  const steps = [...told, ...requestsOf(run)].toSorted((a, b) => a.at - b.at);
   return [...steps, { ...plainly, at: lengthMs, text: endOf(run), id: endId }];
 }
 
 export const endId = 'end';
 const plainly = { said: '', arrows: {}, isHit: false, isRoutine: false };
 const notThere: Arrows = { cross: 'store' };
-const marks = { hit: 'the failure', again: 'sent again', rival: 'came first' };
+const marks = { hit: 'the fault', again: 'retry', rival: 'came first' };
 
 function endOf({ code, isHung }: Attempt): string {
-  return isHung ? 'the command did not end, and was stopped' : `the command ended with ${code}`;
+  return isHung ? 'the command did not end, and was stopped' : `the command exited with ${code}`;
 }
 
-function requestsOf(seen: readonly Seen[]): readonly Step[] {
+function requestsOf(run: Attempt): readonly Step[] {
+  const { seen } = run;
+  const stepOf = (one: Seen): Step => stepIn(one, dialectOf(run));
   const place = seen.findIndex(({ failure }) => failure !== undefined);
   const hit = seen[place];
   if (hit === undefined) return seen.map(stepOf);
   const isHeld = hit.failure === 'overtaken';
-  const second = seen.indexOf((isHeld ? cameFirst : sentAgain)(hit, seen) as Seen);
+  const second = seen.indexOf((isHeld ? cameFirst : retryOf)(hit, run) as Seen);
   const steps = seen.map((one, i): Step => {
     if (i === place) return { ...stepOf(one), mark: marks.hit };
     return i === second
@@ -65,28 +67,28 @@ function requestsOf(seen: readonly Seen[]): readonly Step[] {
 }
 
 function goingOn(held: Seen, at: number): Step {
-  const { client, text } = stepOf(held);
+  const { client, text } = held;
   const arrows: Arrows = { go: 'late', back: 'whole' };
   return {
     ...plainly,
     at,
     client,
     text: `${text} goes on`,
-    said: held.answer ?? 'no answer',
+    said: held.answer ?? 'no response',
     arrows,
   };
 }
 
-function stepOf(seen: Seen): Step {
+function stepIn(seen: Seen, dialect: Dialect): Step {
   const { at, text, name, count, client, sort, failure } = seen;
   const isDelivered = sort === 'event' && failure === undefined;
   return {
     at,
     id: `${name}#${count}`,
     text,
-    said: isDelivered ? '' : failure === 'overtaken' ? 'held back' : saidOf(seen),
+    said: isDelivered ? '' : failure === 'overtaken' ? 'held back' : saidOf(seen, dialect),
     client,
-    arrows: arrowsOf(seen),
+    arrows: arrowsOf(seen, dialect),
     isHit: failure !== undefined,
     isRoutine: sort !== 'write' && sort !== 'event',
   };

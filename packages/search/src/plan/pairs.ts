@@ -1,13 +1,13 @@
 // Two failures in a row, for programs that survive each single one: the second hits the request that was sent again.
 import type { Failure } from '@corral/witness';
-import { sentAgain } from './attempt.js';
-import type { Outcome } from './examine.js';
+import { retryOf } from '../runs/attempt.js';
+import type { Outcome } from '../runs/examine.js';
 
 export function pairsOf(outcomes: readonly Outcome[]): readonly Failure[] {
-  return outcomes.flatMap(({ failure, verdict, shown: { seen } }) => {
+  return outcomes.flatMap(({ failure, verdict, shown }) => {
     const isKnown = failure.kind === 'answer-lost' || failure.kind === 'refused';
-    const hit = seen.find((one) => one.failure !== undefined);
+    const hit = shown.seen.find((one) => one.failure !== undefined);
     const isPair = verdict === 'survived' && isKnown && hit?.sort === 'write';
-    return isPair && sentAgain(hit, seen) !== undefined ? [{ ...failure, times: 2 }] : [];
+    return isPair && retryOf(hit, shown) !== undefined ? [{ ...failure, times: 2 }] : [];
   });
 }

@@ -1,0 +1,35 @@
+// Where a search runs its commands.
+import type { Failure, Vocabulary } from '@corral/witness';
+import type { Invocation } from '../runners/runner.js';
+import type { Attempt } from './attempt.js';
+import type { Spares } from './protocol.js';
+
+/** A search adds what it knows of a run. */
+export type Ran = Omit<Attempt, 'protocol'> & Partial<Pick<Attempt, 'protocol'>>;
+
+/** Where the command runs again and again, each time with an empty store. */
+export interface Stage {
+  run(options: RunOptions): Promise<Ran>;
+  /** How many requests the present run has sent, those that cannot fail included. */
+  requestsSoFar?(): number;
+  /** Where clients look for the server when nobody tells them. Undefined when the user has named an address. */
+  readonly usualPort?: UsualPort | undefined;
+}
+
+export interface UsualPort {
+  readonly number: number;
+  /** Serves the cluster there from now on, also during a run. False when the port is taken. */
+  take(): Promise<boolean>;
+}
+
+export type RunOptions = {
+  /** Default: the user's whole command. */
+  readonly invocation?: Invocation | undefined;
+  readonly failure?: Failure | undefined;
+  readonly vocabulary?: Vocabulary | undefined;
+  readonly spares?: Spares | undefined;
+  /** Ends it when it takes longer. */
+  readonly limitMs?: number;
+  /** Ends it; default: the command's own. */
+  readonly signal?: AbortSignal;
+};
