@@ -18,6 +18,7 @@ export type { RuntimeKind } from './model/plan/cluster-plan.js';
 export { requestFailureKinds } from './model/runtime/request-failures.js';
 export type { FailureOrder, NextFailure } from './model/runtime/request-failures.js';
 export { nextRequestsAt } from './client/next-requests.js';
+export { localPortError, requireLocalPorts, takeLocalPort } from './nodes/machine/local-port.js';
 export { findInstallation } from './model/programs/installation.js';
 export type { NextRequests } from './client/next-requests.js';
 export type { ComingRequest, FailureKind } from './client/witnessed.js';

@@ -73,6 +73,8 @@ export {
   unbracketed,
 } from './net/hosts.js';
 export { blockPortsMax, claimPortBlock } from './net/port-block.js';
+export { Listener, localhostAt } from './net/listener.js';
+export type { ListenAddress } from './net/listener.js';
 export { resetConnection } from './net/reset.js';
 export { refusalOfVisit } from './net/visitors.js';
 export type { Visit } from './net/visitors.js';

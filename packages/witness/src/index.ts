@@ -5,6 +5,7 @@ export type { LocalEnd } from './etcd/local-end.js';
 export { WitnessError } from './etcd/links/address.js';
 export type { Tls } from './etcd/links/member-proxy.js';
 export { FaithfulProxy, FaithfulProxy as SideDoor } from './etcd/faithful-proxy.js';
+export { freePort } from './machine/ports.js';
 export { learn } from './names/vocabulary.js';
 export type { NextFailure } from './run/awaited-failures.js';
 export { outageMs } from './run/run.js';

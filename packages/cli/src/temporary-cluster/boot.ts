@@ -7,6 +7,7 @@ import { tell } from '../context/context.js';
 import { withUsersPath } from '../context/users-path.js';
 import type { CommonOptions } from '../options/forms.js';
 import { failoverNamed, progressOf, readSettings, storeOf, whole } from '../options/options.js';
+import { readPorts } from '../options/ports.js';
 import { chosenRuntime } from '../options/runtime.js';
 import { UsageError } from '../render/error.js';
 
@@ -18,6 +19,7 @@ export type BootFlags = CommonOptions & {
   readonly failover?: string;
   readonly from?: string;
   readonly set?: readonly string[];
+  readonly port?: readonly string[];
   /** The command speaks TLS with the store. */
   readonly tls?: boolean;
   /** The command speaks with an API server of Kubernetes. */
@@ -33,6 +35,7 @@ export function optionsOf(flags: BootFlags): readonly string[] {
     ...given.map((name) => `--${name} ${flags[name]}`),
     ...(flags.from === undefined ? [] : [`--from ${shellWord(flags.from)}`]),
     ...(flags.set ?? []).map((one) => `--set ${shellWord(one)}`),
+    ...(flags.port ?? []).map((one) => `--port ${one}`),
     ...(['tls', 'kubernetes', 'controllers'] as const).flatMap((name) =>
       flags[name] === true ? `--${name}` : [],
     ),
@@ -40,7 +43,12 @@ export function optionsOf(flags: BootFlags): readonly string[] {
 }
 
 /** Throws UsageError for flags that make no sense together. */
-export function checkBootFlags({ tls, kubernetes, controllers }: BootFlags): void {
+export function checkBootFlags({ tls, kubernetes, controllers, port }: BootFlags): void {
+  if (readPorts(port) !== undefined && kubernetes === true) {
+    throw new UsageError(
+      '--port is for clients of etcd; with --kubernetes, tests find the API server by KUBECONFIG',
+    );
+  }
   if (controllers === true && kubernetes !== true) {
     throw new UsageError('--controllers are those of Kubernetes: add --kubernetes');
   }
@@ -65,11 +73,12 @@ export function requireProgram([file = '']: readonly string[], { environment }: 
   throw new ClusterError('E_PROGRAM_MISSING', `there is no program ${file} on this machine`);
 }
 
-/** `what` is the command of corral, and begins the cluster's name. */
+/** `what` is the command of corral, and begins the cluster's name. Its keeper serves `ports`. */
 export async function bootTemporaryCluster(
   what: 'run' | 'try',
   flags: BootFlags,
   context: Context,
+  ports?: readonly number[],
 ): Promise<Cluster> {
   const { home, environment, signal } = context;
   const { runtime } = await chosenRuntime(flags.runtime ?? 'process', context);
@@ -83,6 +92,7 @@ export async function bootTemporaryCluster(
     set: readSettings(flags.set),
     central: whole('--central', flags.central ?? '3'),
     workers: whole('--workers', flags.workers ?? '0'),
+    ports,
     cloudConfigs: {},
     ignoreUnknown: false,
   };

@@ -10,6 +10,13 @@ import type { Surroundings } from './surroundings.js';
 export type SearchFlags = BootFlags & {
   /** A part of the name of the operator's clients. */
   readonly operator?: string;
+  readonly jobs?: string;
+};
+
+export type RunSetting = {
+  /** Ports of localhost that the cluster itself has to serve. */
+  readonly ports?: readonly number[] | undefined;
+  readonly surround: (cluster: Cluster) => Promise<Surroundings>;
 };
 
 export type SearchSetting = {
@@ -22,7 +29,7 @@ export type SearchSetting = {
 
 /** Both methods run before any cluster boots, and throw UsageError or ClusterError for flags that cannot work. */
 export interface CommandProtocol {
-  forRun(flags: BootFlags, context: Context): Promise<(cluster: Cluster) => Promise<Surroundings>>;
+  forRun(flags: BootFlags, context: Context): Promise<RunSetting>;
   forSearch(
     flags: SearchFlags,
     options: Omit<StageOptions, 'boot'> & { readonly only: readonly Failure[] },

@@ -15,6 +15,7 @@ import {
   addOutput,
   addTalk,
   collect,
+  portOption,
   userOption,
 } from './options.js';
 
@@ -113,6 +114,7 @@ function addUp(program: Command, context: Context): void {
       'what clients see when the leader is lost. etcd: lost requests fail as with etcd, and elections ' +
         'wait; quick: as little as can be (etcd unless told otherwise)',
     )
+    .option(...portOption)
     .option('--ignore-unknown', 'unknown keys in a cloud-config are warnings')
     .option('--strict', 'end with 8 when parts of a cloud-config failed; the cluster stays')
     .option('--recreate', 'remove a cluster of this name first, with its data')

@@ -66,6 +66,13 @@ export const controllersOption = [
   'with --kubernetes: its controllers and scheduler, and nodes that accept every pod',
 ] as const;
 
+/** Of `up`, `run` and `try`. */
+export const portOption = [
+  '--port <number>',
+  'also serve the cluster at this port of localhost, which always leads to a living member; repeatable',
+  collect,
+] as const;
+
 export const userOption = [
   '--user <name:password>',
   'root credentials, when authentication is on (default: $ETCDCTL_USER)',

@@ -2,7 +2,14 @@
 import type { Command } from 'commander';
 import type { RunFlags, Corral } from '../commands/run/run.js';
 import type { Context } from '../context/context.js';
-import { addStore, addTalk, collect, controllersOption, kubernetesOption } from './options.js';
+import {
+  addStore,
+  addTalk,
+  collect,
+  controllersOption,
+  kubernetesOption,
+  portOption,
+} from './options.js';
 
 export function addRun(
   program: Command,
@@ -24,6 +31,7 @@ export function addRun(
         )
         .option('--repeat <number>', 'run it so often, until it fails', '1')
         .option('--seed <number>', 'the same times by chance again')
+        .option(...portOption)
         .option(...kubernetesOption)
         .option(...controllersOption)
         .option('--tls', 'https addresses, with their CA in ETCDCTL_CACERT')

@@ -9,6 +9,7 @@ import {
   collect,
   controllersOption,
   kubernetesOption,
+  portOption,
 } from './options.js';
 
 export function addTry(program: Command, context: Context, exit: (code: number) => void): void {
@@ -38,6 +39,7 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
           .option('--accept', 'write the findings to corral-try.json: later runs pass with them')
           .option('--junit <file>', "the result as JUnit's XML, too")
           .option('--page <file>', 'findings with requests and output side by side, as HTML')
+          .option(...portOption)
           .option(...kubernetesOption)
           .option(...controllersOption)
           .option(

@@ -24,6 +24,7 @@ import type { ExportOptions } from './export/describe.js';
 import type { ExportDataOptions, ExportedData } from './export/data.js';
 import { openAccess, providerOf, providerOfState } from '../nodes/choose.js';
 import { runOnMachine } from '../nodes/access/run-here.js';
+import { requireLocalPorts } from '../nodes/machine/local-port.js';
 import { requireEtcd } from '../nodes/machine/real-etcd.js';
 import { adapterOf } from '../model/ask-stores/adapters.js';
 import { contentsOf } from '../model/ask-stores/contents.js';
@@ -101,6 +102,7 @@ export class Cluster extends FaultShorthands {
     const state = cluster.#state;
     if (state.exists) throw existsError(spec, state.readPlan(), await cluster.isRunning());
     await formerKeeperGone(state);
+    await cluster.#checkPorts(spec);
     const data = await Brought.read(spec, onProgress);
     const provider = providerOf(spec, options.environment);
     try {
@@ -151,6 +153,7 @@ export class Cluster extends FaultShorthands {
     const { plan, warnings } = running
       ? { plan: undefined, warnings: changedFiles(spec, cluster.plan) }
       : withCloudConfigs(cluster.plan, spec);
+    await cluster.#checkPorts(spec);
     for (const text of warnings) onProgress({ kind: 'warning', text });
     if (plan !== undefined) cluster.#state.writePlan(plan);
     await cluster.start(onProgress, signal);
@@ -164,9 +167,18 @@ export class Cluster extends FaultShorthands {
     environment: Environment = {},
   ): Promise<readonly PlanWarning[]> {
     checkHome(home);
+    await new Cluster(home, spec.name).#checkPorts(spec);
     await Brought.read(spec);
     const provider = providerOf(spec, environment);
     return checkPlan(provider, home, spec).finally(() => provider.release?.());
+  }
+
+  /** Skips the ports that this cluster may hold itself. Throws ClusterError. */
+  async #checkPorts(spec: ClusterSpec): Promise<void> {
+    if (spec.ports === undefined) return;
+    checkSpec(spec);
+    const own = this.#state.exists && (await this.isRunning()) ? (this.plan.ports ?? []) : [];
+    await requireLocalPorts(spec.ports.filter((port) => !own.includes(port)));
   }
 
   /** Throws ClusterError E_CLUSTER_EXISTS when this is not what `spec` asks for, nor a start makes it so. */
@@ -228,6 +240,7 @@ export class Cluster extends FaultShorthands {
     }
     requireEtcd(this.plan);
     await this.#provider.sweep(this.#state, { remove: false });
+    await requireLocalPorts(this.plan.ports);
     await startKeeper(this.#state, 'start');
     await this.#keeper.boot(onProgress, signal, true);
   }

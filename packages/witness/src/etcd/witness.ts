@@ -1,5 +1,6 @@
 // Stands before the members of a store, one port for each, and knows which run of the program it serves.
-import type { Clock, Timer } from '@corral/kit';
+import { resetConnection } from '@corral/kit';
+import type { Clock, Listener, Timer } from '@corral/kit';
 import { Disguise } from './calls/disguise.js';
 import { beginLink } from './links/begin-link.js';
 import { MemberProxy } from './links/member-proxy.js';
@@ -29,6 +30,7 @@ export class Witness {
   readonly #members: readonly string[];
   readonly #store: Store;
   readonly #proxies: MemberProxy[] = [];
+  readonly #listeners = new Set<Listener>();
   #disguise: Disguise;
   #run: EtcdRun;
   #late: Timer | undefined;
@@ -69,6 +71,20 @@ export class Witness {
     return this.#connections;
   }
 
+  /**
+   * Leads the connections of `listener` to the first living one of `members` (default: all). The caller keeps the
+   * listener, and closes it.
+   */
+  serve(listener: Listener, members = this.#members): void {
+    const proxies = members.flatMap((url) => this.#proxies[this.#members.indexOf(url)] ?? []);
+    this.#listeners.add(listener);
+    listener.serve((wire) => {
+      const proxy = proxies.find(({ isMemberUp }) => isMemberUp);
+      if (proxy === undefined) resetConnection(wire);
+      else proxy.accept(wire);
+    });
+  }
+
   /** A new run begins: connections of the last one end, `seen` is empty. `failure` hits once. */
   begin(run: RunOptions = {}): void {
     this.#late?.cancel();
@@ -97,6 +113,7 @@ export class Witness {
 
   async close(): Promise<void> {
     this.#late?.cancel();
+    for (const listener of this.#listeners) listener.serve(undefined);
     await Promise.all(this.#proxies.map((proxy) => proxy.close()));
   }
 

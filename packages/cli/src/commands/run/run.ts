@@ -63,8 +63,8 @@ export async function runCommand(
   if (repeat === 0) throw new UsageError('--repeat 0: at least one run is needed');
   checkBootFlags(flags);
   requireProgram(command, context);
-  const surround = await (await protocolOf(flags)).forRun(flags, context);
-  const cluster = await bootTemporaryCluster('run', flags, context);
+  const { ports, surround } = await (await protocolOf(flags)).forRun(flags, context);
+  const cluster = await bootTemporaryCluster('run', flags, context, ports);
   let around: Surroundings | undefined;
   try {
     // A fault that cannot be is no reason to run tests first.

@@ -10,6 +10,7 @@ import {
 import type { CloudConfigFile, ClusterPlan, ClusterSpec, Role } from '@corral/cluster';
 import { UsageError } from '../../render/error.js';
 import { failoverNamed, readSettings, storeOf } from '../../options/options.js';
+import { readPorts } from '../../options/ports.js';
 import { offerExample } from '../../options/shipped-examples.js';
 
 export type SpecFlags = {
@@ -22,6 +23,7 @@ export type SpecFlags = {
   readonly failover?: string;
   readonly set?: readonly string[];
   readonly from?: string;
+  readonly port?: readonly string[];
   readonly ignoreUnknown?: boolean;
 };
 
@@ -65,6 +67,7 @@ export function readSpec(
     failover: failoverNamed(flags.failover) ?? (there && askedFailover(there)),
     set: { ...(there && askedSet(there)), ...readSettings(flags.set) },
     from: flags.from,
+    ports: readPorts(flags.port) ?? there?.ports,
     ignoreUnknown: flags.ignoreUnknown === true,
   };
 }

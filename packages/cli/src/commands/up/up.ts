@@ -299,6 +299,9 @@ function hints(cluster: Cluster, status: ClusterStatus, { environment }: Context
   const write = hasV3 ? 'put hello world' : 'set /hello world';
   return (
     `  store  ${urls}\n` +
+    (status.ports ?? [])
+      .map((port) => `  port   localhost:${port} leads to a living member\n`)
+      .join('') +
     (etcd === undefined ? '' : `  etcd   ${etcd.version}, ${etcd.file}\n`) +
     (status.data === undefined ? '' : `  data   ${describeData(status.data)}\n`) +
     (hasV3 ? '' : `  api    etcd's v2 API alone; v3, too: ${enableV3Command(status.name)}\n`) +

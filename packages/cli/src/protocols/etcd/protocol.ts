@@ -1,17 +1,13 @@
 // `corral run` and `corral try` for clients of etcd.
 import { whole } from '../../options/options.js';
+import { readPorts } from '../../options/ports.js';
 import { UsageError } from '../../render/error.js';
 import { bootTemporaryCluster } from '../../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
 import { membersToLoseOne } from './leader-death.js';
 
 export const etcd: CommandProtocol = {
-  forRun: (flags) =>
-    Promise.resolve(async (cluster) => {
-      await cluster.requests.watch();
-      if (flags.tls === true) return (await import('./tls.js')).openTlsProxy(cluster);
-      return { variables: {}, reset: () => cluster.reset(), close: () => Promise.resolve() };
-    }),
+  forRun: async (flags) => (await import('./around-run.js')).prepareRun(flags),
 
   async forSearch(flags, { only, ...options }) {
     if (flags.operator !== undefined) {
@@ -21,6 +17,12 @@ export const etcd: CommandProtocol = {
     if (!canLoseLeader && only.some(({ kind }) => kind === 'leader-killed')) {
       throw new UsageError(`leader-killed needs --central ${membersToLoseOne} or more`);
     }
+    const ports = readPorts(flags.port) ?? [];
+    if (ports.length > 0 && whole('--jobs', flags.jobs ?? '1') > 1) {
+      throw new UsageError(
+        `--jobs ${flags.jobs}: only one cluster can have the port of --port. Use --jobs 1, or --env in place of --port`,
+      );
+    }
     const [{ etcdProtocol }, { EtcdStage }] = await Promise.all([
       import('@corral/search'),
       import('./stage.js'),
@@ -28,7 +30,8 @@ export const etcd: CommandProtocol = {
     const boot = () => bootTemporaryCluster('try', flags, options.context);
     return {
       protocol: etcdProtocol({ canLoseLeader }),
-      openStage: () => EtcdStage.open({ ...options, boot, isTls: flags.tls === true }),
+      openStage: () => EtcdStage.open({ ...options, boot, ports, isTls: flags.tls === true }),
+      ...(ports.length > 0 && { jobsMax: 1 }),
     };
   },
 };

@@ -2,7 +2,7 @@
 import { emptyStore } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
-import type { Attempt, RunOptions } from '@corral/search';
+import type { Attempt, RunOptions, UsualPort } from '@corral/search';
 import { FaithfulProxy, Witness } from '@corral/witness';
 import { membersOf } from '../../temporary-cluster/boot.js';
 import { runUnderTest } from '../../temporary-cluster/stage.js';
@@ -10,8 +10,10 @@ import type { OpenStage, StageOptions } from '../../temporary-cluster/stage.js';
 import { certify } from './tls.js';
 import type { Certified } from './tls.js';
 import { LeaderDeath } from './leader-death.js';
+import { LocalPorts } from './local-ports.js';
 
 const returnLimitMs = 60_000;
+const etcdPort = 2379;
 
 type Parts = {
   readonly cluster: Cluster;
@@ -27,23 +29,39 @@ type Parts = {
 type EtcdStageOptions = StageOptions & {
   /** The command speaks TLS. */
   readonly isTls: boolean;
+  /** Those of `--port`. */
+  readonly ports: readonly number[];
 };
 
 export class EtcdStage implements OpenStage {
+  readonly usualPort: UsualPort | undefined;
   readonly #options: EtcdStageOptions;
+  /** They outlive a cluster that has to be replaced. */
+  readonly #ports: LocalPorts;
   #parts: Parts;
   #isUsed = false;
   #isClosed = false;
   /** The proxies still hold the counts of the previous run. */
   #isPreparing = false;
 
-  private constructor(options: EtcdStageOptions, parts: Parts) {
+  private constructor(options: EtcdStageOptions, ports: LocalPorts, parts: Parts) {
     this.#options = options;
+    this.#ports = ports;
     this.#parts = parts;
+    const isNamed = options.ports.length > 0;
+    this.usualPort = isNamed
+      ? undefined
+      : { number: etcdPort, take: () => ports.tryToAdd(etcdPort) };
   }
 
   static async open(options: EtcdStageOptions): Promise<EtcdStage> {
-    return new EtcdStage(options, await partsOf(options));
+    const ports = await LocalPorts.take(options.ports);
+    try {
+      return new EtcdStage(options, ports, await partsOf(options, ports));
+    } catch (error) {
+      ports.close();
+      throw error;
+    }
   }
 
   async run(options: RunOptions = {}): Promise<Attempt> {
@@ -95,12 +113,17 @@ export class EtcdStage implements OpenStage {
     );
     if (isEmpty) return;
     // Passwords and changes of members are not undone: another cluster has none.
-    await this.close();
-    this.#parts = await partsOf(this.#options);
+    await this.#closeParts();
+    this.#parts = await partsOf(this.#options, this.#ports);
     this.#isClosed = false;
   }
 
   async close(): Promise<void> {
+    this.#ports.close();
+    await this.#closeParts();
+  }
+
+  async #closeParts(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
     const { cluster, witness, side } = this.#parts;
@@ -110,7 +133,7 @@ export class EtcdStage implements OpenStage {
 }
 
 /** A new cluster, with its witness. Where one of them fails, nothing is left. */
-async function partsOf({ boot, isTls }: EtcdStageOptions): Promise<Parts> {
+async function partsOf({ boot, isTls }: EtcdStageOptions, ports: LocalPorts): Promise<Parts> {
   const cluster = await boot();
   let side: FaithfulProxy | undefined;
   try {
@@ -120,6 +143,7 @@ async function partsOf({ boot, isTls }: EtcdStageOptions): Promise<Parts> {
     side = await FaithfulProxy.open({ ...common, member: members.at(-1) ?? '' });
     const death = new LeaderDeath(cluster, members, side);
     const witness = await Witness.open({ ...common, members, killLeader: death.kill });
+    ports.leadTo(witness);
     const ids = await idsOf(members);
     return { cluster, witness, side, death, certified, members, ids };
   } catch (error) {

@@ -2,10 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { issueCertificates, systemClock, withMarks } from '@corral/kit';
-import type { Cluster } from '@corral/cluster';
-import { Witness } from '@corral/witness';
 import type { Tls } from '@corral/witness';
-import type { Surroundings } from '../../temporary-cluster/surroundings.js';
 
 export type Certified = {
   readonly tls: Tls;
@@ -16,7 +13,7 @@ export type Certified = {
 export function certify(clusterFolder: string): Certified {
   const { authority, server, issueClient } = issueCertificates({
     authorityName: 'corral',
-    hosts: ['127.0.0.1', 'localhost'],
+    hosts: ['127.0.0.1', 'localhost', '::1'],
     now: systemClock.wallTime(),
   });
   const client = issueClient('client');
@@ -38,22 +35,5 @@ export function certify(clusterFolder: string): Certified {
         ETCDCTL_KEY: write('client-key.pem', client.key),
       }),
     },
-  };
-}
-
-/** The way to the cluster for a program that speaks TLS. */
-export async function openTlsProxy(cluster: Cluster): Promise<Surroundings> {
-  const { tls, variables } = certify(cluster.folder);
-  const members = await cluster.endpoints();
-  const witness = await Witness.open({ members, clock: systemClock, tls });
-  witness.begin({ isNoted: false });
-  return {
-    variables,
-    urls: witness.urls,
-    async reset() {
-      await cluster.reset();
-      await witness.ready();
-    },
-    close: () => witness.close(),
   };
 }

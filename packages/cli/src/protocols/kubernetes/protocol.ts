@@ -7,7 +7,7 @@ export const kubernetes: CommandProtocol = {
   async forRun(flags, context) {
     const programs = programsFor(flags, context);
     const { surroundWithKubernetes } = await import('./around-run.js');
-    return (cluster) => surroundWithKubernetes(cluster, programs, context);
+    return { surround: (cluster) => surroundWithKubernetes(cluster, programs, context) };
   },
 
   async forSearch(flags, options) {

@@ -41,6 +41,7 @@ import type { UpgradePlan } from '../upgrade/upgrade-plan.js';
 import type { UpgradeReport, UpgradeRequest } from '../upgrade/upgrade-nodes.js';
 import { adapterOf } from '../../model/ask-stores/adapters.js';
 import type { StoreAdapter } from '../../model/ask-stores/store-adapter.js';
+import { routeOf } from './route.js';
 import { storeFacts } from '../../model/status/store-facts.js';
 import { endNode } from '../../model/runtime/end-node.js';
 import type { Tell } from '../../model/runtime/end-node.js';
@@ -80,6 +81,8 @@ export class Controller {
   readonly #orders = new Map<string, number>();
   #lastChange: Promise<unknown> = Promise.resolve();
   #changes = 0;
+  /** As of the last status. */
+  #leader: string | null = null;
   #timings: { total: number; steps: StepTiming[] } = { total: 0, steps: [] };
 
   constructor(options: ControllerOptions) {
@@ -108,6 +111,7 @@ export class Controller {
   async boot(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
     const steps: StepTiming[] = [];
     this.#timings = { total: 0, steps };
+    await this.#servePorts();
     await this.upgrades.layProven([...this.#handles.values()]);
     for (const { name } of this.#plan.nodes) {
       await this.#renew(name);
@@ -118,6 +122,14 @@ export class Controller {
     // Where that fails, the next upgrade does it.
     const world = this.#rollWorld({ emit, signal });
     await this.upgrades.releaseLocks(this.#plan, world).catch(() => undefined);
+  }
+
+  async #servePorts(): Promise<void> {
+    const { ports = [] } = this.#plan;
+    if (ports.length === 0) return;
+    await this.#options.runtime.clients?.servePorts(ports, () =>
+      routeOf([...this.#handles.values()], this.faults.list(), this.#leader),
+    );
   }
 
   #bootWorld(signal: AbortSignal): Omit<Boot, 'steps' | 'emit'> {
@@ -170,6 +182,10 @@ export class Controller {
   async adopt(): Promise<void> {
     await this.#options.runtime.setPlan(this.#plan);
     await this.#options.runtime.adopt();
+    // The nodes run, and need a keeper even if a port was taken meanwhile.
+    await this.#servePorts().catch((error: unknown) => {
+      this.#options.logger.error('a port cannot be served', { error: errorMessage(error) });
+    });
   }
 
   /**
@@ -239,12 +255,13 @@ export class Controller {
     const { runtime } = this.#options;
     const { kind, discovery } = runtime;
     const notes = runtime.notes?.() ?? [];
+    this.#leader = leaderOf(nodes)?.name ?? null;
     return {
       schema: 1,
       name: this.#plan.name,
       runtime: kind,
       ...judge(nodes, otherMembers, alarms),
-      leader: leaderOf(nodes)?.name ?? null,
+      leader: this.#leader,
       discovery: discovery.url === undefined ? null : { url: discovery.url, token, size },
       nodes,
       ...(otherMembers.length === 0 ? {} : { otherMembers }),

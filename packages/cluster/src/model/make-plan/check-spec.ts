@@ -25,6 +25,11 @@ export function checkSpec(spec: ClusterSpec): void {
   if (!Number.isInteger(workers) || workers < 0 || workers > workersMax) {
     throw bad(`--workers ${workers}: between 0 and ${workersMax} workers`);
   }
+  for (const [i, port] of (spec.ports ?? []).entries()) {
+    if (!Number.isInteger(port) || port < 1 || port > 65_535)
+      throw bad(`--port ${port}: between 1 and 65535`);
+    if (spec.ports?.indexOf(port) !== i) throw bad(`--port ${port}: it is given twice`);
+  }
   checkFailover(spec);
   checkSet(spec, (set) => upCommand({ ...spec, set }));
   for (const role of ['central', 'workers'] as const) {

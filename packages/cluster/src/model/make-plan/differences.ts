@@ -10,7 +10,7 @@ import { withCloudConfig } from './renew.js';
 import { changedBy, setOptions } from '../store-settings/asked-settings.js';
 import { failoverCommand, failoverOf } from '../store-settings/failover-setting.js';
 import { enableV3Command, servesV3 } from '../store-settings/v3-setting.js';
-import { upCommand } from './up-command.js';
+import { portOptions, upCommand } from './up-command.js';
 import type {
   CloudConfigFile,
   ClusterPlan,
@@ -51,6 +51,15 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   if (running && failover !== undefined && failover !== before) {
     const remedy = failoverCommand(name, failover);
     found.push({ text: `failover: ${before} -> ${failover}`, remedy });
+  }
+  const [ports, hadPorts] = [spec.ports, plan.ports ?? []].map((all) =>
+    all?.toSorted((a, b) => a - b).join(' '),
+  );
+  if (running && ports !== undefined && ports !== hadPorts) {
+    found.push({
+      text: `ports: ${hadPorts || 'none'} -> ${ports || 'none'}`,
+      remedy: `corral stop ${name} && corral up ${name} ${portOptions(spec.ports).join(' ')}`,
+    });
   }
   const changed = running ? changedBy(spec.set ?? {}, plan) : [];
   found.push(

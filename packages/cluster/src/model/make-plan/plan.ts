@@ -84,6 +84,7 @@ export function makePlan(
     nodes: stores.nodes,
     createdAt: given.createdAt,
     ...(given.etcd === undefined ? {} : { etcd: given.etcd }),
+    ...(spec.ports === undefined ? {} : { ports: spec.ports }),
   };
   return { plan, warnings: unique(warnings) };
 }

@@ -129,5 +129,6 @@ export function withCloudConfigs(
   });
   for (const { text } of inspectSettings(nodes, { ...spec, from: plan.data?.path }))
     warnings.add(text);
-  return { plan: { ...plan, nodes }, warnings: [...warnings] };
+  const { ports } = spec;
+  return { plan: { ...plan, nodes, ...(ports && { ports }) }, warnings: [...warnings] };
 }

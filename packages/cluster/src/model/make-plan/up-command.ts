@@ -41,6 +41,7 @@ export function upCommand(spec: ClusterSpec, more = ''): `corral up ${string}` {
     ...(failover === undefined ? [] : [`--failover ${failover}`]),
     ...setOptions(spec.set ?? {}),
     ...(spec.from === undefined ? [] : [`--from ${shellWord(spec.from)}`]),
+    ...portOptions(spec.ports),
     ...(runtime === undefined ? [] : [`--runtime ${runtime}`]),
     ...(central === usual.central ? [] : [`--central ${central}`]),
     ...(workers === usual.workers ? [] : [`--workers ${workers}`]),
@@ -50,9 +51,13 @@ export function upCommand(spec: ClusterSpec, more = ''): `corral up ${string}` {
   return `corral up ${words.join(' ')}`;
 }
 
+export function portOptions(ports: readonly number[] = []): readonly string[] {
+  return ports.map((port) => `--port ${port}`);
+}
+
 /** The specification of a cluster like one that is there. */
 export function specOf(plan: ClusterPlan): ClusterSpec {
-  const { name, runtime, nodes, etcd, data } = plan;
+  const { name, runtime, nodes, etcd, data, ports } = plan;
   const of = (role: Role): ClusterPlan['nodes'] => nodes.filter((node) => node.role === role);
   const cloudConfigs = Object.fromEntries(
     roles.flatMap((role) =>
@@ -72,6 +77,7 @@ export function specOf(plan: ClusterPlan): ClusterSpec {
     ...(etcd === undefined ? {} : { store: 'etcd' as const }),
     ...(failover === undefined ? {} : { failover }),
     ...(data === undefined ? {} : { from: data.path }),
+    ...(ports === undefined ? {} : { ports }),
     set: askedSet(plan),
     ignoreUnknown: nodes.some(hasUnknownKeys),
   };

@@ -39,6 +39,8 @@ export type ClusterSpec = {
    * etcd 2.0 to 3.7 or of Corral. They stay as they are.
    */
   readonly from?: string | undefined;
+  /** Ports of localhost that lead to a living member, for clients with one fixed address. */
+  readonly ports?: readonly number[] | undefined;
   /** Unknown keys of a cloud-config are a warning instead of an error. */
   readonly ignoreUnknown: boolean;
   /** For a machine that others ask, one for each central node. Nodes are to be processes. */
@@ -89,6 +91,8 @@ export type ClusterPlan = {
   readonly etcd?: RealEtcd;
   /** With which it began; absent where it began without any. */
   readonly data?: InitialData;
+  /** Ports of localhost that lead to a living member; absent where there are none. */
+  readonly ports?: readonly number[];
   /** For containers: the address of the engine they are on, and what else it takes to reach it. */
   readonly engine?: string;
   readonly engineSettings?: Readonly<Record<string, string>>;

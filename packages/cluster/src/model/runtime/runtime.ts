@@ -58,6 +58,12 @@ export type NodeEnd = {
 
 export const endedWell: NodeEnd = { killedUnits: [], isKilled: false };
 
+/** Where programs of this machine connect. */
+export interface ClientSide {
+  /** Serves these ports of localhost. `route` gives the members' URLs, best first. Throws ClusterError E_PORT_TAKEN. */
+  servePorts(ports: readonly number[], route: () => readonly string[]): Promise<void>;
+}
+
 /** One node. Every promise resolves when it is so, not when it was asked for. */
 export interface NodeHandle {
   /** The name of its cluster. */
@@ -159,6 +165,7 @@ export interface NodeRuntime {
   readonly kind: RuntimeKind;
   readonly discovery: DiscoveryHandle;
   readonly requests: RequestFailures;
+  readonly clients?: ClientSide;
   /** What this machine does not give to any node, as far as that is known by now. */
   notes?(): readonly string[];
   /** A node that is to be added, with what only the runtime can choose for it. */

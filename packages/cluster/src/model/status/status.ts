@@ -101,6 +101,8 @@ export type ClusterStatus = {
   readonly etcd?: RealEtcd;
   /** The data with which it began (`--from`); left out where it began without any. */
   readonly data?: InitialData;
+  /** Ports of localhost that lead to a living member (`--port`); left out where there are none. */
+  readonly ports?: readonly number[];
   /** The members serve the v3 API; left out where they do not. */
   readonly v3?: true;
   /** Clients see little of a lost leader; left out where they see what those of etcd see. */

@@ -10,6 +10,7 @@ import type { LinkName } from '@corral/trials';
 import type { RequestFailures } from '../../model/runtime/request-failures.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type {
+  ClientSide,
   DiscoveryHandle,
   LinkProbe,
   LinkRule,
@@ -89,6 +90,10 @@ export class DockerRuntime implements NodeRuntime {
         return node !== undefined && (await node.isRunning()) ? node.run(script) : undefined;
       },
     });
+  }
+
+  get clients(): ClientSide {
+    return this.#doors;
   }
 
   get requests(): RequestFailures {

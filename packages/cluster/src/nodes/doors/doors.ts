@@ -14,9 +14,9 @@ import type {
   RequestFailures,
 } from '../../model/runtime/request-failures.js';
 import { passRule } from '../../model/runtime/runtime.js';
-import type { LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
+import type { ClientSide, LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
 import type { DoorPlan, DoorState } from './door.js';
-import type { Answer, Order, Request, Wish } from './orders.js';
+import type { Answer, Order, Request, RouteWish, Wish } from './orders.js';
 import { planDoor } from './plan-door.js';
 
 type Waiting = {
@@ -26,13 +26,15 @@ type Waiting = {
 
 const shut: DoorState = { isUp: false, there: passRule, back: passRule };
 
-export class Doors implements RequestFailures {
+export class Doors implements ClientSide, RequestFailures {
   readonly #logger: Logger;
   readonly #states = new Map<string, DoorState>();
   readonly #waiting = new Map<number, Waiting>();
   #plan: ClusterPlan;
   /** Set when requests are watched. */
   #killLeader: KillLeader | undefined;
+  #ports: readonly number[] = [];
+  #route: (() => readonly string[]) | undefined;
   #thread: Worker | undefined;
   #lastId = 0;
 
@@ -56,6 +58,16 @@ export class Doors implements RequestFailures {
   /** The store of a node serves, or is gone: dials are taken or refused. */
   setUp(node: string, isUp: boolean): Promise<void> {
     return this.#change(node, { isUp });
+  }
+
+  async servePorts(ports: readonly number[], route: () => readonly string[]): Promise<void> {
+    // A keeper that has adopted a cluster may be asked to boot it, too.
+    if (this.#ports.length > 0) return;
+    this.#route = route;
+    await this.#tell({ kind: 'ports', ports }).catch((error: unknown) => {
+      throw new ClusterError('E_PORT_TAKEN', `cannot serve --port: ${errorMessage(error)}`);
+    });
+    this.#ports = ports;
   }
 
   /** The link is one that clients have, and not one between nodes. */
@@ -133,7 +145,11 @@ export class Doors implements RequestFailures {
     // Options of this process may lead to other code. (--conditions)
     const thread = new Worker(findInstallation().doors, { execArgv: [] });
     let hasAnswered = false;
-    thread.on('message', (message: Answer | Wish) => {
+    thread.on('message', (message: Answer | Wish | RouteWish) => {
+      if ('wantsRoute' in message) {
+        this.#tell({ kind: 'route', urls: this.#route?.() ?? [] }).catch(() => undefined);
+        return;
+      }
       if ('wish' in message) {
         void this.#fulfil(message);
         return;
@@ -155,6 +171,7 @@ export class Doors implements RequestFailures {
       // One that cannot even start is not tried again.
       if (!hasAnswered) return;
       if (this.#killLeader !== undefined) this.#tell({ kind: 'watch' }).catch(() => undefined);
+      this.#tell({ kind: 'ports', ports: this.#ports }).catch(() => undefined);
       void this.setPlan(this.#plan).catch(() => undefined);
     });
     return thread;

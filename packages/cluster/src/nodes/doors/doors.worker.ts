@@ -6,11 +6,13 @@ import { errorMessage, randomPrng, systemClock } from '@corral/kit';
 import { Door } from './door.js';
 import type { DoorPlan } from './door.js';
 import { DoorWitness } from './door-witness.js';
-import type { Answer, Order, Request, Wish } from './orders.js';
+import { serveLocalPorts } from './local-ports.js';
+import type { Answer, Order, Request, RouteWish, Wish } from './orders.js';
 
 const doors = new Map<string, Door>();
 const wishes = new Map<number, (error: string | undefined) => void>();
 let lastWish = 0;
+const routeWishes: ((urls: readonly string[]) => void)[] = [];
 const witness = new DoorWitness(() => [...doors.values()].flatMap(({ urls }) => urls), killLeader);
 const seams = {
   clock: systemClock,
@@ -39,6 +41,10 @@ async function obey(order: Order): Promise<unknown> {
       return undefined;
     case 'unwatched':
       return [...doors.values()].reduce((sum, door) => sum + door.unwatched, 0);
+    case 'ports':
+      return serveLocalPorts(order.ports, { ...seams, route });
+    case 'route':
+      return routeWishes.shift()?.(order.urls);
     case 'killed':
       return wishes.get(order.wish)?.(order.error);
     default:
@@ -54,6 +60,12 @@ async function place(node: string, plan: DoorPlan): Promise<Door> {
   doors.set(node, door);
   await before?.close();
   return door;
+}
+
+/** Only the keeper knows the faults in force. */
+function route(): Promise<readonly string[]> {
+  parentPort?.postMessage({ wantsRoute: true } satisfies RouteWish);
+  return new Promise((resolve) => routeWishes.push(resolve));
 }
 
 /** The keeper does it. */

@@ -13,6 +13,9 @@ export type Order =
   /** Of all doors. */
   | { readonly kind: 'watch' | 'forget' | 'unwatched' }
   | { readonly kind: 'fail'; readonly failure: FailureOrder }
+  | { readonly kind: 'ports'; readonly ports: readonly number[] }
+  /** The answer to the oldest `RouteWish`. */
+  | { readonly kind: 'route'; readonly urls: readonly string[] }
   /** The answer to a wish. */
   | { readonly kind: 'killed'; readonly wish: number; readonly error?: string | undefined };
 
@@ -27,3 +30,6 @@ export type Answer = {
 
 /** What the thread asks of the keeper: the member at this URL is to die as the leader. */
 export type Wish = { readonly wish: number; readonly toKill: string };
+
+/** The thread asks where a connection to a port of localhost should go. */
+export type RouteWish = { readonly wantsRoute: true };

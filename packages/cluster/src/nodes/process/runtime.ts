@@ -8,6 +8,7 @@ import type { RequestFailures } from '../../model/runtime/request-failures.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { removeTree } from '../../model/home/remove-tree.js';
 import type {
+  ClientSide,
   DiscoveryHandle,
   LinkProbe,
   LinkRule,
@@ -58,6 +59,10 @@ export class ProcessRuntime implements NodeRuntime {
     this.discovery = this.#discovery;
     this.#links = new Links({ plan, clock, prng });
     this.#doors = new Doors(options);
+  }
+
+  get clients(): ClientSide {
+    return this.#doors;
   }
 
   get requests(): RequestFailures {

@@ -76,6 +76,10 @@ export class MemberProxy {
     return `http${this.#secure === undefined ? '' : 's'}://${host}:${this.#port}`;
   }
 
+  get isMemberUp(): boolean {
+    return !this.#isMemberDown;
+  }
+
   /** Ends all connections. */
   clear(): void {
     for (const pair of this.#pairs) pair.destroy();
@@ -105,7 +109,7 @@ export class MemberProxy {
 
   async #listen(): Promise<void> {
     const options = { allowHalfOpen: true, noDelay: true };
-    const server = createServer(options, (wire) => this.#take(wire));
+    const server = createServer(options, (wire) => this.accept(wire));
     await once(server.listen({ host, port: this.#port }), 'listening');
     this.#server = server;
   }
@@ -128,7 +132,8 @@ export class MemberProxy {
     }
   }
 
-  #take(wire: Socket): void {
+  /** Also takes connections that were made to another port. */
+  accept(wire: Socket): void {
     const secureContext = this.#secure;
     const client =
       secureContext === undefined
@@ -145,6 +150,7 @@ export class MemberProxy {
     this.#pairs.add(pair);
     client.once('close', () => this.#pairs.delete(pair));
     this.#onPair(pair);
+    client.resume();
   }
 
   /** The member has ended a connection: is it still there? */

@@ -1,0 +1,13 @@
+// The values of `--port`.
+import { UsageError } from '../render/error.js';
+
+/** Undefined when none is given. Throws UsageError. */
+export function readPorts(list: readonly string[] | undefined): readonly number[] | undefined {
+  return list && [...new Set(list.map(readPort))];
+}
+
+function readPort(text: string): number {
+  const port = Number(text);
+  if (/^\d+$/.test(text) && port >= 1 && port <= 65_535) return port;
+  throw new UsageError(`--port ${text}: a number from 1 to 65535 is needed, such as 2379`);
+}

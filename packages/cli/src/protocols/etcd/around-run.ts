@@ -1,0 +1,56 @@
+// What `corral run` puts between a client of etcd and its cluster.
+import { requireLocalPorts } from '@corral/cluster';
+import type { Cluster } from '@corral/cluster';
+import { systemClock } from '@corral/kit';
+import { Witness, freePort } from '@corral/witness';
+import { readPorts } from '../../options/ports.js';
+import type { BootFlags } from '../../temporary-cluster/boot.js';
+import type { RunSetting } from '../../temporary-cluster/protocol.js';
+import type { Surroundings } from '../../temporary-cluster/surroundings.js';
+import { LocalPorts } from './local-ports.js';
+import { certify } from './tls.js';
+
+/** Throws UsageError, or ClusterError E_PORT_TAKEN. */
+export async function prepareRun(flags: BootFlags): Promise<RunSetting> {
+  const ports = readPorts(flags.port) ?? [];
+  await requireLocalPorts(ports);
+  const isTls = flags.tls === true;
+  // With TLS the user's ports are ours, and lead to a plain one of the cluster.
+  const ofCluster = isTls && ports.length > 0 ? [await freePort()] : ports;
+  return {
+    ports: ofCluster.length === 0 ? undefined : ofCluster,
+    async surround(cluster) {
+      await cluster.requests.watch();
+      return isTls ? openTlsProxy(cluster, ports) : plainly(cluster);
+    },
+  };
+}
+
+function plainly(cluster: Cluster): Surroundings {
+  return { variables: {}, reset: () => cluster.reset(), close: () => Promise.resolve() };
+}
+
+async function openTlsProxy(cluster: Cluster, numbers: readonly number[]): Promise<Surroundings> {
+  const { tls, variables } = certify(cluster.folder);
+  const members = await cluster.endpoints();
+  const living = (cluster.plan.ports ?? []).map((port) => `http://127.0.0.1:${port}`);
+  const witness = await Witness.open({ members: [...members, ...living], clock: systemClock, tls });
+  witness.begin({ isNoted: false });
+  const ports = await LocalPorts.take(numbers).catch(async (error: unknown) => {
+    await witness.close();
+    throw error;
+  });
+  ports.leadTo(witness, living);
+  return {
+    variables,
+    urls: witness.urls.slice(0, members.length),
+    async reset() {
+      await cluster.reset();
+      await witness.ready();
+    },
+    async close() {
+      ports.close();
+      await witness.close();
+    },
+  };
+}

@@ -1,0 +1,54 @@
+// Ports of localhost that this process holds, and that lead through the fault-injection proxy to a living member.
+import { takeLocalPort } from '@corral/cluster';
+import type { Listener } from '@corral/kit';
+import type { Witness } from '@corral/witness';
+
+export class LocalPorts {
+  readonly #listeners = new Map<number, Listener>();
+  #serve: ((listener: Listener) => void) | undefined;
+  #adding: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
+
+  /** All or none. Throws ClusterError E_PORT_TAKEN. */
+  static async take(numbers: readonly number[]): Promise<LocalPorts> {
+    const ports = new LocalPorts();
+    try {
+      for (const number of numbers) await ports.#add(number);
+    } catch (error) {
+      ports.close();
+      throw error;
+    }
+    return ports;
+  }
+
+  /** Also for ports that are added later. */
+  leadTo(witness: Witness, members?: readonly string[]): void {
+    this.#serve = (listener) => witness.serve(listener, members);
+    this.#listeners.forEach(this.#serve);
+  }
+
+  /** False when another program has the port. */
+  tryToAdd(port: number): Promise<boolean> {
+    const added = this.#adding
+      .then(() => this.#add(port))
+      .then(
+        () => true,
+        () => false,
+      );
+    this.#adding = added;
+    return added;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const listener of this.#listeners.values()) listener.close();
+  }
+
+  async #add(port: number): Promise<void> {
+    if (this.#listeners.has(port)) return;
+    const listener = await takeLocalPort(port);
+    this.#listeners.set(port, listener);
+    if (this.#isClosed) listener.close();
+    else this.#serve?.(listener);
+  }
+}

@@ -1,0 +1,97 @@
+// Listens at several addresses as one server, and can give them up for a while.
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import type { Server, Socket } from 'node:net';
+import { systemErrorCode } from '../errors/errors.js';
+
+export type ListenAddress = {
+  readonly host: string;
+  readonly port: number;
+  /** Skipped on a machine that lacks this address. */
+  readonly isOptional?: boolean;
+};
+
+const lacksAddress = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EPROTONOSUPPORT']);
+
+/** Both addresses that `localhost` can resolve to. */
+export function localhostAt(port: number): readonly ListenAddress[] {
+  return [
+    { host: '127.0.0.1', port },
+    { host: '::1', port, isOptional: true },
+  ];
+}
+
+export class Listener {
+  readonly #addresses: readonly ListenAddress[];
+  readonly #waiting = new Set<Socket>();
+  #handler: ((socket: Socket) => void) | undefined;
+  #servers: readonly Server[] = [];
+  #binding: Promise<void> | undefined;
+  #state: 'open' | 'shut' | 'closed' = 'shut';
+
+  private constructor(addresses: readonly ListenAddress[]) {
+    this.#addresses = addresses;
+  }
+
+  /** Binds all addresses or none. Throws the system's error. */
+  static async open(addresses: readonly ListenAddress[]): Promise<Listener> {
+    const listener = new Listener(addresses);
+    await listener.reopen();
+    return listener;
+  }
+
+  /** The handler gets paused sockets. While there is none, connections wait. */
+  serve(handler: ((socket: Socket) => void) | undefined): void {
+    this.#handler = handler;
+    const waiting = [...this.#waiting];
+    this.#waiting.clear();
+    for (const socket of waiting) this.#accept(socket);
+  }
+
+  /** Refuses new connections until `reopen`. */
+  shut(): void {
+    if (this.#state === 'open') this.#state = 'shut';
+    for (const server of this.#servers) server.close();
+    this.#servers = [];
+  }
+
+  /** Does nothing after `close`. Throws the system's error if another program has taken an address. */
+  async reopen(): Promise<void> {
+    if (this.#state === 'closed') return;
+    this.#state = 'open';
+    if (this.#servers.length > 0) return;
+    await (this.#binding ??= this.#bind().finally(() => (this.#binding = undefined)));
+  }
+
+  /** Connections that a handler has got stay open. */
+  close(): void {
+    this.#state = 'closed';
+    this.shut();
+    for (const socket of this.#waiting) socket.destroy();
+    this.#waiting.clear();
+  }
+
+  async #bind(): Promise<void> {
+    const options = { allowHalfOpen: true, noDelay: true, pauseOnConnect: true };
+    const servers: Server[] = [];
+    for (const { host, port, isOptional = false } of this.#addresses) {
+      const server = createServer(options, (socket) => this.#accept(socket));
+      try {
+        await once(server.listen({ host, port }), 'listening');
+      } catch (error) {
+        if (isOptional && lacksAddress.has(systemErrorCode(error) ?? '')) continue;
+        for (const bound of servers) bound.close();
+        throw error;
+      }
+      // A failed accept, for lack of descriptors, must not end the process.
+      servers.push(server.on('error', () => undefined));
+    }
+    this.#servers = servers;
+    if (this.#state !== 'open') this.shut();
+  }
+
+  #accept(socket: Socket): void {
+    if (this.#handler === undefined) this.#waiting.add(socket);
+    else this.#handler(socket);
+  }
+}
