@@ -5,6 +5,7 @@ import { ClusterError, findTool, shellWord } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { tell } from '../context/context.js';
 import { withUsersPath } from '../context/users-path.js';
+import { readEnvTemplates } from '../options/env-templates.js';
 import type { CommonOptions } from '../options/forms.js';
 import { failoverNamed, progressOf, readSettings, storeOf, whole } from '../options/options.js';
 import { readPorts } from '../options/ports.js';
@@ -20,6 +21,7 @@ export type BootFlags = CommonOptions & {
   readonly from?: string;
   readonly set?: readonly string[];
   readonly port?: readonly string[];
+  readonly env?: readonly string[];
   /** The command speaks TLS with the store. */
   readonly tls?: boolean;
   /** The command speaks with an API server of Kubernetes. */
@@ -36,6 +38,7 @@ export function optionsOf(flags: BootFlags): readonly string[] {
     ...(flags.from === undefined ? [] : [`--from ${shellWord(flags.from)}`]),
     ...(flags.set ?? []).map((one) => `--set ${shellWord(one)}`),
     ...(flags.port ?? []).map((one) => `--port ${one}`),
+    ...(flags.env ?? []).map((one) => `--env ${shellWord(one)}`),
     ...(['tls', 'kubernetes', 'controllers'] as const).flatMap((name) =>
       flags[name] === true ? `--${name}` : [],
     ),
@@ -43,10 +46,11 @@ export function optionsOf(flags: BootFlags): readonly string[] {
 }
 
 /** Throws UsageError for flags that make no sense together. */
-export function checkBootFlags({ tls, kubernetes, controllers, port }: BootFlags): void {
-  if (readPorts(port) !== undefined && kubernetes === true) {
+export function checkBootFlags({ tls, kubernetes, controllers, port, env }: BootFlags): void {
+  const isAddressGiven = [readPorts(port) ?? [], readEnvTemplates(env)].flat().length > 0;
+  if (isAddressGiven && kubernetes === true) {
     throw new UsageError(
-      '--port is for clients of etcd; with --kubernetes, tests find the API server by KUBECONFIG',
+      `${port === undefined ? '--env' : '--port'} is for clients of etcd; with --kubernetes, tests find the API server by KUBECONFIG`,
     );
   }
   if (controllers === true && kubernetes !== true) {

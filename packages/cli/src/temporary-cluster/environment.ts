@@ -6,16 +6,24 @@ import { besideProxies } from '../context/proxies.js';
 import type { Environment } from '../context/proxies.js';
 import { withEtcdctlInFront } from './etcdctl-in-front.js';
 
-/** `urls` are other ones than those of the members. */
+/** What a protocol adds to the variables of every cluster. */
+export type Additions = {
+  /** In place of those of the members. */
+  readonly urls?: readonly string[];
+  readonly variables: Environment;
+  /** The last step, for values that depend on other variables. */
+  readonly complete?: (environment: Environment) => Environment;
+};
+
 export async function environmentIn(
   cluster: Cluster,
   given: Environment,
-  urls?: readonly string[],
+  { urls, variables, complete = (environment) => environment }: Additions,
 ): Promise<Environment> {
   const members = await cluster.endpoints();
   const page = cluster.pageUrl;
   const asked = urls ?? members;
-  return {
+  return complete({
     ...besideProxies(given, cluster.plan, members),
     ...withEtcdctlInFront(given, join(cluster.folder, 'in-front')),
     ETCD_ENDPOINTS: asked.join(','),
@@ -28,5 +36,6 @@ export async function environmentIn(
     // `go test` gives the result of the last run again while these variables are the same.
     GOFLAGS: `${given['GOFLAGS'] ?? ''} -count=1`.trim(),
     ...(page === undefined ? {} : { CORRAL_API_URL: `${page}api/v1` }),
-  };
+    ...variables,
+  });
 }

@@ -8,6 +8,7 @@ import { withUsersPath } from '../context/users-path.js';
 import { runCommandUnderTest } from './command-run.js';
 import type { CommandRun } from './command-run.js';
 import { environmentIn } from './environment.js';
+import type { Additions } from './environment.js';
 
 const firstLimitMs = 600_000;
 
@@ -27,21 +28,15 @@ export interface OpenStage extends Stage {
 export async function runUnderTest(
   { command, context }: StageOptions,
   { invocation = { words: command }, limitMs = firstLimitMs, signal = context.signal }: RunOptions,
-  around: {
+  around: Additions & {
     readonly cluster: Cluster;
-    /** In place of those of the members. */
-    readonly urls?: readonly string[];
-    readonly variables: Readonly<Record<string, string | undefined>>;
     /** Just before the command starts: the witness counts its times from there. */
     readonly begin: () => Promise<void> | void;
   },
 ): Promise<CommandRun> {
   // By CORRAL_TRY, tests that ask for a failure know that the search chooses what fails.
   const given = { ...withUsersPath(context.environment), PYTHONUNBUFFERED: '1', CORRAL_TRY: '1' };
-  const usual = {
-    ...(await environmentIn(around.cluster, given, around.urls)),
-    ...around.variables,
-  };
+  const usual = await environmentIn(around.cluster, given, around);
   const env = environmentOf(invocation, usual);
   const { words, cwd = '.', stdoutFile } = invocation;
   await around.begin();

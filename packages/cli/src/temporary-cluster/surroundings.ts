@@ -1,10 +1,7 @@
 // Surroundings stand between the command of `corral run` and its cluster.
+import type { Additions } from './environment.js';
 
-export interface Surroundings {
-  /** For the command, beside those of every cluster. */
-  readonly variables: Readonly<Record<string, string | undefined>>;
-  /** In place of those of the members. */
-  readonly urls?: readonly string[];
+export interface Surroundings extends Additions {
   /** Before the next run: all is as after the start. */
   reset(): Promise<unknown>;
   close(): Promise<void>;

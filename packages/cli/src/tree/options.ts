@@ -73,6 +73,12 @@ export const portOption = [
   collect,
 ] as const;
 
+export const envOption = [
+  '--env <name=template>',
+  "set your project's own variable from {urls}, {url}, {host} and {port}, as in 'ETCD={host}:{port}'; repeatable",
+  collect,
+] as const;
+
 export const userOption = [
   '--user <name:password>',
   'root credentials, when authentication is on (default: $ETCDCTL_USER)',

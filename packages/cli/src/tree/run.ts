@@ -7,6 +7,7 @@ import {
   addTalk,
   collect,
   controllersOption,
+  envOption,
   kubernetesOption,
   portOption,
 } from './options.js';
@@ -32,6 +33,7 @@ export function addRun(
         .option('--repeat <number>', 'run it so often, until it fails', '1')
         .option('--seed <number>', 'the same times by chance again')
         .option(...portOption)
+        .option(...envOption)
         .option(...kubernetesOption)
         .option(...controllersOption)
         .option('--tls', 'https addresses, with their CA in ETCDCTL_CACERT')
@@ -47,8 +49,11 @@ export function addRun(
       `
 The command finds the cluster by ETCD_ENDPOINTS, ETCDCTL_ENDPOINTS, ETCDCTL_API, CORRAL_URL (one member),
 CORRAL_NAME, and CORRAL_API_URL for faults by HTTP. The exit code is the command's, or 11 where it ends
-before its faults come.
+before its faults come. Tests that look elsewhere need --port or --env; an etcd that they start from PATH is
+Corral's, or with --store etcd the real one.
   corral run -- go test ./...
+  corral run --port 2379 -- npm test
+  corral run --env 'ETCD_ADDRESS={host}:{port}' -- pytest
   corral run --fault 'kill leader @2s' -- pytest
   corral run --fault 'pause leader --for 5s' --repeat 20 -- npm test
   corral run --kubernetes -- go test ./controllers/...`,

@@ -8,6 +8,7 @@ import {
   addTalk,
   collect,
   controllersOption,
+  envOption,
   kubernetesOption,
   portOption,
 } from './options.js';
@@ -40,6 +41,7 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
           .option('--junit <file>', "the result as JUnit's XML, too")
           .option('--page <file>', 'findings with requests and output side by side, as HTML')
           .option(...portOption)
+          .option(...envOption)
           .option(...kubernetesOption)
           .option(...controllersOption)
           .option(

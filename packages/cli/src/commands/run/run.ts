@@ -180,10 +180,7 @@ async function runOnce(stage: Stage, faults: readonly Required<PlannedFault>[]):
   // Behind a pipe many test runners drop their colours.
   const colours = context.terminal.colour.stdout ? { FORCE_COLOR: '1' } : {};
   const given = { ...colours, ...withUsersPath(context.environment) };
-  const environment = {
-    ...(await environmentIn(cluster, given, around.urls)),
-    ...around.variables,
-  };
+  const environment = await environmentIn(cluster, given, around);
   const recorded = new RecordedOutput(context.ends, linesMax);
   const over = new AbortController();
   const from = systemClock.wallTime();

@@ -3,16 +3,17 @@ import { requireLocalPorts } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import { Witness, freePort } from '@corral/witness';
-import { readPorts } from '../../options/ports.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 import type { RunSetting } from '../../temporary-cluster/protocol.js';
 import type { Surroundings } from '../../temporary-cluster/surroundings.js';
+import { chooseAddresses, withTemplates } from './addresses.js';
 import { LocalPorts } from './local-ports.js';
 import { certify } from './tls.js';
 
 /** Throws UsageError, or ClusterError E_PORT_TAKEN. */
 export async function prepareRun(flags: BootFlags): Promise<RunSetting> {
-  const ports = readPorts(flags.port) ?? [];
+  const addresses = await chooseAddresses(flags);
+  const { ports } = addresses;
   await requireLocalPorts(ports);
   const isTls = flags.tls === true;
   // With TLS the user's ports are ours, and lead to a plain one of the cluster.
@@ -21,7 +22,8 @@ export async function prepareRun(flags: BootFlags): Promise<RunSetting> {
     ports: ofCluster.length === 0 ? undefined : ofCluster,
     async surround(cluster) {
       await cluster.requests.watch();
-      return isTls ? openTlsProxy(cluster, ports) : plainly(cluster);
+      const way = isTls ? await openTlsProxy(cluster, ports) : plainly(cluster);
+      return { ...way, complete: (environment) => withTemplates(environment, addresses) };
     },
   };
 }

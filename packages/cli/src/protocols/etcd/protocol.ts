@@ -1,6 +1,5 @@
 // `corral run` and `corral try` for clients of etcd.
 import { whole } from '../../options/options.js';
-import { readPorts } from '../../options/ports.js';
 import { UsageError } from '../../render/error.js';
 import { bootTemporaryCluster } from '../../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
@@ -17,8 +16,8 @@ export const etcd: CommandProtocol = {
     if (!canLoseLeader && only.some(({ kind }) => kind === 'leader-killed')) {
       throw new UsageError(`leader-killed needs --central ${membersToLoseOne} or more`);
     }
-    const ports = readPorts(flags.port) ?? [];
-    if (ports.length > 0 && whole('--jobs', flags.jobs ?? '1') > 1) {
+    const hasFixedPort = flags.port !== undefined;
+    if (hasFixedPort && whole('--jobs', flags.jobs ?? '1') > 1) {
       throw new UsageError(
         `--jobs ${flags.jobs}: only one cluster can have the port of --port. Use --jobs 1, or --env in place of --port`,
       );
@@ -30,8 +29,8 @@ export const etcd: CommandProtocol = {
     const boot = () => bootTemporaryCluster('try', flags, options.context);
     return {
       protocol: etcdProtocol({ canLoseLeader }),
-      openStage: () => EtcdStage.open({ ...options, boot, ports, isTls: flags.tls === true }),
-      ...(ports.length > 0 && { jobsMax: 1 }),
+      openStage: () => EtcdStage.open({ ...options, boot, flags }),
+      ...(hasFixedPort && { jobsMax: 1 }),
     };
   },
 };

@@ -5,8 +5,11 @@ import { systemClock } from '@corral/kit';
 import type { Attempt, RunOptions, UsualPort } from '@corral/search';
 import { FaithfulProxy, Witness } from '@corral/witness';
 import { membersOf } from '../../temporary-cluster/boot.js';
+import type { BootFlags } from '../../temporary-cluster/boot.js';
 import { runUnderTest } from '../../temporary-cluster/stage.js';
 import type { OpenStage, StageOptions } from '../../temporary-cluster/stage.js';
+import { chooseAddresses, withTemplates } from './addresses.js';
+import type { Addresses } from './addresses.js';
 import { certify } from './tls.js';
 import type { Certified } from './tls.js';
 import { LeaderDeath } from './leader-death.js';
@@ -27,15 +30,13 @@ type Parts = {
 };
 
 type EtcdStageOptions = StageOptions & {
-  /** The command speaks TLS. */
-  readonly isTls: boolean;
-  /** Those of `--port`. */
-  readonly ports: readonly number[];
+  readonly flags: BootFlags;
 };
 
 export class EtcdStage implements OpenStage {
   readonly usualPort: UsualPort | undefined;
   readonly #options: EtcdStageOptions;
+  readonly #addresses: Addresses;
   /** They outlive a cluster that has to be replaced. */
   readonly #ports: LocalPorts;
   #parts: Parts;
@@ -44,20 +45,27 @@ export class EtcdStage implements OpenStage {
   /** The proxies still hold the counts of the previous run. */
   #isPreparing = false;
 
-  private constructor(options: EtcdStageOptions, ports: LocalPorts, parts: Parts) {
+  private constructor(
+    options: EtcdStageOptions,
+    addresses: Addresses,
+    ports: LocalPorts,
+    parts: Parts,
+  ) {
     this.#options = options;
+    this.#addresses = addresses;
     this.#ports = ports;
     this.#parts = parts;
-    const isNamed = options.ports.length > 0;
+    const isNamed = options.flags.port !== undefined || options.flags.env !== undefined;
     this.usualPort = isNamed
       ? undefined
       : { number: etcdPort, take: () => ports.tryToAdd(etcdPort) };
   }
 
   static async open(options: EtcdStageOptions): Promise<EtcdStage> {
-    const ports = await LocalPorts.take(options.ports);
+    const addresses = await chooseAddresses(options.flags);
+    const ports = await LocalPorts.take(addresses.ports);
     try {
-      return new EtcdStage(options, ports, await partsOf(options, ports));
+      return new EtcdStage(options, addresses, ports, await partsOf(options, ports));
     } catch (error) {
       ports.close();
       throw error;
@@ -74,6 +82,7 @@ export class EtcdStage implements OpenStage {
       cluster,
       urls: witness.urls,
       variables: { ...certified?.variables, CORRAL_DIRECT_ENDPOINTS: side.url },
+      complete: (environment) => withTemplates(environment, this.#addresses),
       begin: () => {
         witness.begin({ clients, ...(failure && { failure }), ...(vocabulary && { vocabulary }) });
         side.connections = 0;
@@ -133,12 +142,12 @@ export class EtcdStage implements OpenStage {
 }
 
 /** A new cluster, with its witness. Where one of them fails, nothing is left. */
-async function partsOf({ boot, isTls }: EtcdStageOptions, ports: LocalPorts): Promise<Parts> {
+async function partsOf({ boot, flags }: EtcdStageOptions, ports: LocalPorts): Promise<Parts> {
   const cluster = await boot();
   let side: FaithfulProxy | undefined;
   try {
     const members = await membersOf(cluster);
-    const certified = isTls ? certify(cluster.folder) : undefined;
+    const certified = flags.tls === true ? certify(cluster.folder) : undefined;
     const common = { clock: systemClock, tls: certified?.tls };
     side = await FaithfulProxy.open({ ...common, member: members.at(-1) ?? '' });
     const death = new LeaderDeath(cluster, members, side);
