@@ -5,6 +5,7 @@ import { withMarks } from '@corral/kit';
 import { besideProxies } from '../context/proxies.js';
 import type { Environment } from '../context/proxies.js';
 import { withEtcdctlInFront } from './etcdctl-in-front.js';
+import { goFlagsIn } from './go-flags.js';
 
 /** What a protocol adds to the variables of every cluster. */
 export type Additions = {
@@ -33,8 +34,7 @@ export async function environmentIn(
     ETCDCTL_API: '3',
     CORRAL_URL: asked[0],
     CORRAL_NAME: cluster.name,
-    // `go test` gives the result of the last run again while these variables are the same.
-    GOFLAGS: `${given['GOFLAGS'] ?? ''} -count=1`.trim(),
+    GOFLAGS: goFlagsIn(given),
     ...(page === undefined ? {} : { CORRAL_API_URL: `${page}api/v1` }),
     ...variables,
   });
