@@ -251,10 +251,13 @@ describe.each(stores)('before %s', (_, start) => {
     expect(systemClock.now() - begun).toBeGreaterThan(1_990);
   });
 
-  it('the store comes up late', async () => {
-    const begun = systemClock.now();
+  it('the store comes up late, counted from the first attempt to connect', async () => {
     witness.begin({ failure: { name: '', count: 1, kind: 'late-start' } });
+    await direct.call('put', { key: 'elsewhere' });
+    expect(witness.outage).toBeUndefined();
 
+    const begun = systemClock.now();
+    const reset = await ask(`${url}/version`).catch((error: unknown) => error);
     const refused = await ask(`${url}/version`).catch((error: unknown) => error);
     const isUp = (): Promise<boolean> =>
       ask(`${url}/version`).then(
@@ -263,7 +266,8 @@ describe.each(stores)('before %s', (_, start) => {
       );
     while (!(await isUp())) await systemClock.sleep(20);
 
-    expect(refused).toMatchObject({ code: 'ECONNREFUSED' });
+    expect([reset, refused]).toMatchObject([{ code: 'ECONNRESET' }, { code: 'ECONNREFUSED' }]);
+    expect(witness.outage?.from).toBeGreaterThan(0);
     expect(systemClock.now() - begun).toBeGreaterThan(1_990);
   });
 

@@ -18,6 +18,8 @@ export type Attempt = {
   readonly seen: readonly Seen[];
   /** Requests of the tests themselves go where nothing fails. */
   readonly usesDirect?: boolean;
+  /** When the outage of `late-start` began, in milliseconds since `from`. Absent when nobody tried to connect. */
+  readonly outage?: { readonly from: number };
 };
 
 /** The time of the slowest run but the first, which compiles what later ones find compiled. */

@@ -1,7 +1,8 @@
 // Stands before the members of a store, one port for each, and knows which run of the program it serves.
 import { resetConnection } from '@corral/kit';
-import type { Clock, Listener, Timer } from '@corral/kit';
+import type { Clock, Listener } from '@corral/kit';
 import { Disguise } from './calls/disguise.js';
+import { LateStart } from './late-start.js';
 import { beginLink } from './links/begin-link.js';
 import { MemberProxy } from './links/member-proxy.js';
 import { addressOf } from './links/address.js';
@@ -11,7 +12,6 @@ import type { Pair } from './links/pair.js';
 import type { FailureKind, Seen } from '../names/seen.js';
 import type { NextFailure } from '../run/awaited-failures.js';
 import { EtcdRun } from './run/run.js';
-import { outageMs } from '../run/run.js';
 import type { RunOptions } from '../run/run.js';
 import { Store } from './run/store.js';
 import type { KillLeader } from './run/store.js';
@@ -33,7 +33,7 @@ export class Witness {
   readonly #listeners = new Set<Listener>();
   #disguise: Disguise;
   #run: EtcdRun;
-  #late: Timer | undefined;
+  #late: LateStart | undefined;
   #connections = 0;
 
   private constructor({ clock, members, killLeader = cannotKill }: WitnessOptions) {
@@ -66,6 +66,12 @@ export class Witness {
     return this.#run.seen;
   }
 
+  /** Of `late-start`, in milliseconds since `begin`. Undefined while nobody has tried to connect. */
+  get outage(): { readonly from: number } | undefined {
+    const from = this.#late?.from;
+    return from === undefined ? undefined : { from };
+  }
+
   /** Accepted since `begin`. Some carry only requests that `seen` leaves out, such as health checks. */
   get connections(): number {
     return this.#connections;
@@ -77,7 +83,7 @@ export class Witness {
    */
   serve(listener: Listener, members = this.#members): void {
     const proxies = members.flatMap((url) => this.#proxies[this.#members.indexOf(url)] ?? []);
-    this.#listeners.add(listener);
+    this.#add(listener);
     listener.serve((wire) => {
       const proxy = proxies.find(({ isMemberUp }) => isMemberUp);
       if (proxy === undefined) resetConnection(wire);
@@ -87,18 +93,19 @@ export class Witness {
 
   /** A new run begins: connections of the last one end, `seen` is empty. `failure` hits once. */
   begin(run: RunOptions = {}): void {
-    this.#late?.cancel();
+    this.#late?.end();
     this.#run = new EtcdRun(this.#clock, this.#store, run);
     this.#connections = 0;
     const isLate = run.failure?.kind === 'late-start';
-    for (const proxy of this.#proxies) {
-      proxy.clear();
-      proxy.shut(isLate);
-    }
-    if (!isLate) return;
-    this.#late = this.#clock.setTimer(outageMs, () => {
-      for (const proxy of this.#proxies) proxy.shut(false);
-    });
+    this.#late = isLate ? new LateStart(this.#clock, (isShut) => this.#shut(isShut)) : undefined;
+    for (const proxy of this.#proxies) proxy.clear();
+  }
+
+  /** The program has ended: an outage that is still on ends now. Resolves when the members' ports listen again. */
+  async end(): Promise<void> {
+    if (this.#late?.isOn !== true) return;
+    this.#late.end();
+    await this.ready();
   }
 
   /** In the present run the `count`th request of that name from now on fails; a star in it stands for any text. */
@@ -112,7 +119,7 @@ export class Witness {
   }
 
   async close(): Promise<void> {
-    this.#late?.cancel();
+    this.#late?.end();
     for (const listener of this.#listeners) listener.serve(undefined);
     await Promise.all(this.#proxies.map((proxy) => proxy.close()));
   }
@@ -121,13 +128,32 @@ export class Witness {
     return this.close();
   }
 
+  #add(listener: Listener): void {
+    this.#listeners.add(listener);
+    if (this.#late?.isOn === true) listener.shut();
+  }
+
+  #admits(): boolean {
+    this.#connections += 1;
+    return this.#late?.admits() ?? true;
+  }
+
+  #shut(isShut: boolean): void {
+    for (const proxy of this.#proxies) proxy.shut(isShut);
+    for (const listener of this.#listeners) {
+      if (isShut) listener.shut();
+      // Its owner finds out before the next run if another program has taken the port.
+      else listener.reopen().catch(() => undefined);
+    }
+  }
+
   async #listen(addresses: readonly Address[], tls: Tls | undefined): Promise<void> {
     for (const member of addresses) {
-      const onPair = (pair: Pair): void => {
-        this.#connections += 1;
-        beginLink(pair, this.#run, this.#disguise);
-      };
-      this.#proxies.push(await MemberProxy.open({ clock: this.#clock, member, onPair, tls }));
+      const onPair = (pair: Pair): void => beginLink(pair, this.#run, this.#disguise);
+      const admits = (): boolean => this.#admits();
+      this.#proxies.push(
+        await MemberProxy.open({ clock: this.#clock, member, onPair, admits, tls }),
+      );
     }
     this.#disguise = new Disguise(this.#members, this.urls);
   }

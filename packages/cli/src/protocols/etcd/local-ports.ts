@@ -1,5 +1,5 @@
 // Ports of localhost that this process holds, and that lead through the fault-injection proxy to a living member.
-import { takeLocalPort } from '@corral/cluster';
+import { localPortError, takeLocalPort } from '@corral/cluster';
 import type { Listener } from '@corral/kit';
 import type { Witness } from '@corral/witness';
 
@@ -37,6 +37,15 @@ export class LocalPorts {
       );
     this.#adding = added;
     return added;
+  }
+
+  /** An outage gives them up for a while. No run may begin if one was lost. Throws ClusterError E_PORT_TAKEN. */
+  async reopen(): Promise<void> {
+    for (const [port, listener] of this.#listeners) {
+      await listener.reopen().catch((error: unknown) => {
+        throw localPortError(port, error);
+      });
+    }
   }
 
   close(): void {

@@ -76,6 +76,7 @@ export class EtcdStage implements OpenStage {
     const { failure, vocabulary } = options;
     this.#isPreparing = true;
     await this.#clear();
+    await this.#ports.reopen();
     const { cluster, witness, side, certified } = this.#parts;
     const clients = { kill: this.#options.kill };
     const ran = await runUnderTest(this.#options, options, {
@@ -89,7 +90,16 @@ export class EtcdStage implements OpenStage {
         this.#isPreparing = false;
       },
     });
-    return { ...ran, protocol: 'etcd', failure, usesDirect: side.isUsed, seen: [...witness.seen] };
+    await witness.end();
+    const { outage, seen } = witness;
+    return {
+      ...ran,
+      protocol: 'etcd',
+      ...(outage && { outage }),
+      failure,
+      usesDirect: side.isUsed,
+      seen: [...seen],
+    };
   }
 
   requestsSoFar(): number {

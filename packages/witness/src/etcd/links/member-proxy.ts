@@ -5,7 +5,7 @@ import type { Server, Socket } from 'node:net';
 import { TLSSocket, createSecureContext } from 'node:tls';
 import type { SecureContext } from 'node:tls';
 import type { Clock } from '@corral/kit';
-import { blockPortsMax, systemErrorCode } from '@corral/kit';
+import { blockPortsMax, resetConnection, systemErrorCode } from '@corral/kit';
 import type { Address } from './address.js';
 import { Pair } from './pair.js';
 import { nextPort } from '../../machine/ports.js';
@@ -19,6 +19,8 @@ export type MemberProxyOptions = {
   readonly member: Address;
   /** Gets each connection of a client, and the one to the member that belongs to it. */
   readonly onPair: (pair: Pair) => void;
+  /** Asked for each connection; false resets it. */
+  readonly admits?: () => boolean;
   /** Undefined: clients speak plainly, as the member does. */
   readonly tls: Tls | undefined;
 };
@@ -39,6 +41,7 @@ export class MemberProxy {
   readonly #secure: SecureContext | undefined;
   readonly #member: Address;
   readonly #onPair: (pair: Pair) => void;
+  readonly #admits: () => boolean;
   readonly #pairs = new Set<Pair>();
   #server: Server | undefined;
   /** It begins to listen, which takes a moment. */
@@ -51,10 +54,11 @@ export class MemberProxy {
   #watching: Socket | undefined;
   #watched: Promise<void> | undefined;
 
-  private constructor({ clock, member, onPair, tls }: MemberProxyOptions) {
+  private constructor({ clock, member, onPair, admits = () => true, tls }: MemberProxyOptions) {
     this.#clock = clock;
     this.#member = member;
     this.#onPair = onPair;
+    this.#admits = admits;
     this.#secure = tls && createSecureContext(tls);
   }
 
@@ -134,6 +138,10 @@ export class MemberProxy {
 
   /** Also takes connections that were made to another port. */
   accept(wire: Socket): void {
+    if (!this.#admits()) {
+      resetConnection(wire);
+      return;
+    }
     const secureContext = this.#secure;
     const client =
       secureContext === undefined
