@@ -41,6 +41,7 @@ export { replaceFile } from './files/replace-file.js';
 // this machine, its programs, and this process among them
 export { defaultInterface, ownHome, ownMachineId, ownUserId } from './machine/identity.js';
 export {
+  etcdShimDirectory,
   exitCodeOf,
   findTool,
   isAlive,

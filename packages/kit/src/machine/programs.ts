@@ -14,6 +14,9 @@ export const systemFolders = [
   '/bin',
 ];
 
+/** The name of the directory in which `corral run` and `corral try` put their `etcd` on PATH. It holds no real etcd. */
+export const etcdShimDirectory = 'corral-etcd-shim';
+
 /** The place of a program on PATH, else in the folders of system programs. */
 export function findTool(
   name: string,

@@ -1,6 +1,7 @@
 // The real etcds on a PATH. A program takes the first one that it finds: with the PATH that is given here, that is it.
 import { execFileSync } from 'node:child_process';
-import { delimiter, join } from 'node:path';
+import { basename, delimiter, join } from 'node:path';
+import { etcdShimDirectory } from '../machine/programs.js';
 
 export type RealEtcd = {
   readonly version: string;
@@ -13,6 +14,7 @@ export type RealEtcd = {
 export function realEtcds(path: string): readonly RealEtcd[] {
   return path
     .split(delimiter)
+    .filter((folder) => basename(folder) !== etcdShimDirectory)
     .map((folder) => ({ folder, version: versionOf(join(folder, 'etcd')) }))
     .filter(({ version }) => version !== '')
     .sort((a, b) => b.version.localeCompare(a.version, 'en', { numeric: true }))

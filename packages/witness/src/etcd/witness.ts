@@ -1,4 +1,5 @@
 // Stands before the members of a store, one port for each, and knows which run of the program it serves.
+import { connect } from 'node:net';
 import { resetConnection } from '@corral/kit';
 import type { Clock, Listener } from '@corral/kit';
 import { Disguise } from './calls/disguise.js';
@@ -8,7 +9,7 @@ import { MemberProxy } from './links/member-proxy.js';
 import { addressOf } from './links/address.js';
 import type { Address } from './links/address.js';
 import type { Tls } from './links/member-proxy.js';
-import type { Pair } from './links/pair.js';
+import { Pair } from './links/pair.js';
 import type { FailureKind, Seen } from '../names/seen.js';
 import type { NextFailure } from '../run/awaited-failures.js';
 import { EtcdRun } from './run/run.js';
@@ -31,6 +32,8 @@ export class Witness {
   readonly #store: Store;
   readonly #proxies: MemberProxy[] = [];
   readonly #listeners = new Set<Listener>();
+  /** Connections to servers that the program has started itself. */
+  readonly #ownPairs = new Set<Pair>();
   #disguise: Disguise;
   #run: EtcdRun;
   #late: LateStart | undefined;
@@ -91,6 +94,33 @@ export class Witness {
     });
   }
 
+  /**
+   * Leads the connections of `listener` to a server that the program has started itself. Its requests belong to the
+   * present run like all others. Gives what ends this; the caller closes the listener.
+   */
+  standBefore(server: string, listener: Listener): () => void {
+    const { host, port } = addressOf(server);
+    this.#store.ownServers.add(server);
+    listener.serve((wire) => {
+      if (!this.#admits()) {
+        resetConnection(wire);
+        return;
+      }
+      const member = connect({ host, port, allowHalfOpen: true, noDelay: true });
+      const pair = new Pair({ client: wire, member, wire }, server, () => Promise.resolve(true));
+      this.#ownPairs.add(pair);
+      wire.once('close', () => this.#ownPairs.delete(pair));
+      // It advertises the listener's URLs by itself.
+      this.#link(pair, new Disguise());
+      wire.resume();
+    });
+    this.#add(listener);
+    return () => {
+      this.#listeners.delete(listener);
+      this.#store.ownServers.delete(server);
+    };
+  }
+
   /** A new run begins: connections of the last one end, `seen` is empty. `failure` hits once. */
   begin(run: RunOptions = {}): void {
     this.#late?.end();
@@ -99,6 +129,7 @@ export class Witness {
     const isLate = run.failure?.kind === 'late-start';
     this.#late = isLate ? new LateStart(this.#clock, (isShut) => this.#shut(isShut)) : undefined;
     for (const proxy of this.#proxies) proxy.clear();
+    for (const pair of this.#ownPairs) pair.destroy();
   }
 
   /** The program has ended: an outage that is still on ends now. Resolves when the members' ports listen again. */
@@ -121,11 +152,19 @@ export class Witness {
   async close(): Promise<void> {
     this.#late?.end();
     for (const listener of this.#listeners) listener.serve(undefined);
+    for (const pair of this.#ownPairs) pair.destroy();
     await Promise.all(this.#proxies.map((proxy) => proxy.close()));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #link(pair: Pair, disguise: Disguise): void {
+    for (const socket of [pair.client, pair.member]) {
+      socket.prependListener('data', () => (this.#store.current = pair.url));
+    }
+    beginLink(pair, this.#run, disguise);
   }
 
   #add(listener: Listener): void {
@@ -149,7 +188,7 @@ export class Witness {
 
   async #listen(addresses: readonly Address[], tls: Tls | undefined): Promise<void> {
     for (const member of addresses) {
-      const onPair = (pair: Pair): void => beginLink(pair, this.#run, this.#disguise);
+      const onPair = (pair: Pair): void => this.#link(pair, this.#disguise);
       const admits = (): boolean => this.#admits();
       this.#proxies.push(
         await MemberProxy.open({ clock: this.#clock, member, onPair, admits, tls }),

@@ -3,15 +3,17 @@ import { requireLocalPorts } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import { Witness, freePort } from '@corral/witness';
+import type { Context } from '../../context/context.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 import type { RunSetting } from '../../temporary-cluster/protocol.js';
 import type { Surroundings } from '../../temporary-cluster/surroundings.js';
 import { chooseAddresses, withTemplates } from './addresses.js';
 import { LocalPorts } from './local-ports.js';
+import { EtcdShim } from './shim/shim.js';
 import { certify } from './tls.js';
 
 /** Throws UsageError, or ClusterError E_PORT_TAKEN. */
-export async function prepareRun(flags: BootFlags): Promise<RunSetting> {
+export async function prepareRun(flags: BootFlags, context: Context): Promise<RunSetting> {
   const addresses = await chooseAddresses(flags);
   const { ports } = addresses;
   await requireLocalPorts(ports);
@@ -22,8 +24,20 @@ export async function prepareRun(flags: BootFlags): Promise<RunSetting> {
     ports: ofCluster.length === 0 ? undefined : ofCluster,
     async surround(cluster) {
       await cluster.requests.watch();
+      const shim = await EtcdShim.open({ cluster, context, templates: addresses.templates });
       const way = isTls ? await openTlsProxy(cluster, ports) : plainly(cluster);
-      return { ...way, complete: (environment) => withTemplates(environment, addresses) };
+      return {
+        ...way,
+        complete: (environment) => shim.onPath(withTemplates(environment, addresses)),
+        async reset() {
+          await shim.stopServers();
+          await way.reset();
+        },
+        async close() {
+          await shim.close();
+          await way.close();
+        },
+      };
     },
   };
 }

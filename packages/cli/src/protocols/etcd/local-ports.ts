@@ -39,6 +39,11 @@ export class LocalPorts {
     return added;
   }
 
+  /** Until `reopen`. */
+  yield(port: number): void {
+    this.#listeners.get(port)?.shut();
+  }
+
   /** An outage gives them up for a while. No run may begin if one was lost. Throws ClusterError E_PORT_TAKEN. */
   async reopen(): Promise<void> {
     for (const [port, listener] of this.#listeners) {

@@ -6,7 +6,7 @@ import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
 import { membersToLoseOne } from './leader-death.js';
 
 export const etcd: CommandProtocol = {
-  forRun: async (flags) => (await import('./around-run.js')).prepareRun(flags),
+  forRun: async (flags, context) => (await import('./around-run.js')).prepareRun(flags, context),
 
   async forSearch(flags, { only, ...options }) {
     if (flags.operator !== undefined) {

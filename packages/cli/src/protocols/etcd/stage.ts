@@ -14,6 +14,7 @@ import { certify } from './tls.js';
 import type { Certified } from './tls.js';
 import { LeaderDeath } from './leader-death.js';
 import { LocalPorts } from './local-ports.js';
+import { EtcdShim } from './shim/shim.js';
 
 const returnLimitMs = 60_000;
 const etcdPort = 2379;
@@ -22,6 +23,7 @@ type Parts = {
   readonly cluster: Cluster;
   readonly witness: Witness;
   readonly side: FaithfulProxy;
+  readonly shim: EtcdShim;
   readonly death: LeaderDeath;
   readonly certified: Certified | undefined;
   readonly members: readonly string[];
@@ -65,7 +67,7 @@ export class EtcdStage implements OpenStage {
     const addresses = await chooseAddresses(options.flags);
     const ports = await LocalPorts.take(addresses.ports);
     try {
-      return new EtcdStage(options, addresses, ports, await partsOf(options, ports));
+      return new EtcdStage(options, addresses, ports, await partsOf(options, addresses, ports));
     } catch (error) {
       ports.close();
       throw error;
@@ -77,19 +79,20 @@ export class EtcdStage implements OpenStage {
     this.#isPreparing = true;
     await this.#clear();
     await this.#ports.reopen();
-    const { cluster, witness, side, certified } = this.#parts;
+    const { cluster, witness, side, shim, certified } = this.#parts;
     const clients = { kill: this.#options.kill };
     const ran = await runUnderTest(this.#options, options, {
       cluster,
       urls: witness.urls,
       variables: { ...certified?.variables, CORRAL_DIRECT_ENDPOINTS: side.url },
-      complete: (environment) => withTemplates(environment, this.#addresses),
+      complete: (environment) => shim.onPath(withTemplates(environment, this.#addresses)),
       begin: () => {
         witness.begin({ clients, ...(failure && { failure }), ...(vocabulary && { vocabulary }) });
         side.connections = 0;
         this.#isPreparing = false;
       },
     });
+    await shim.stopServers();
     await witness.end();
     const { outage, seen } = witness;
     return {
@@ -104,8 +107,9 @@ export class EtcdStage implements OpenStage {
 
   requestsSoFar(): number {
     if (this.#isPreparing) return 0;
-    const { witness, side } = this.#parts;
-    return Math.max(witness.seen.length, witness.connections) + side.connections;
+    const { witness, side, shim } = this.#parts;
+    // A suite that has started its own etcd has found a store, even before it sends anything.
+    return Math.max(witness.seen.length, witness.connections, shim.proxied) + side.connections;
   }
 
   /** Brings back the state after a boot, but for hidden keys and users of the v2 API. */
@@ -133,7 +137,7 @@ export class EtcdStage implements OpenStage {
     if (isEmpty) return;
     // Passwords and changes of members are not undone: another cluster has none.
     await this.#closeParts();
-    this.#parts = await partsOf(this.#options, this.#ports);
+    this.#parts = await partsOf(this.#options, this.#addresses, this.#ports);
     this.#isClosed = false;
   }
 
@@ -145,28 +149,44 @@ export class EtcdStage implements OpenStage {
   async #closeParts(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    const { cluster, witness, side } = this.#parts;
+    const { cluster, witness, side, shim } = this.#parts;
+    await shim.close();
     await Promise.all([witness.close(), side.close()]);
     await cluster.down();
   }
 }
 
 /** A new cluster, with its witness. Where one of them fails, nothing is left. */
-async function partsOf({ boot, flags }: EtcdStageOptions, ports: LocalPorts): Promise<Parts> {
+async function partsOf(
+  { boot, flags, context }: EtcdStageOptions,
+  addresses: Addresses,
+  ports: LocalPorts,
+): Promise<Parts> {
   const cluster = await boot();
   let side: FaithfulProxy | undefined;
+  let witness: Witness | undefined;
   try {
     const members = await membersOf(cluster);
     const certified = flags.tls === true ? certify(cluster.folder) : undefined;
     const common = { clock: systemClock, tls: certified?.tls };
     side = await FaithfulProxy.open({ ...common, member: members.at(-1) ?? '' });
     const death = new LeaderDeath(cluster, members, side);
-    const witness = await Witness.open({ ...common, members, killLeader: death.kill });
+    witness = await Witness.open({ ...common, members, killLeader: death.kill });
     ports.leadTo(witness);
     const ids = await idsOf(members);
-    return { cluster, witness, side, death, certified, members, ids };
+    const yieldPort = (port: number): void => {
+      // One that the user has named stays the cluster's.
+      if (!addresses.ports.includes(port)) ports.yield(port);
+    };
+    const shim = await EtcdShim.open({
+      cluster,
+      context,
+      templates: addresses.templates,
+      proxy: { witness, yieldPort },
+    });
+    return { cluster, witness, side, shim, death, certified, members, ids };
   } catch (error) {
-    await side?.close();
+    await Promise.all([witness?.close(), side?.close()]);
     await cluster.down();
     throw error;
   }

@@ -1,9 +1,9 @@
 // Finds an etcd on this machine that is none of ours, and new enough to be a member of a cluster.
 import { execFile } from 'node:child_process';
 import { accessSync, constants, realpathSync, statSync } from 'node:fs';
-import { isAbsolute, join } from 'node:path';
+import { basename, isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
-import { ClusterError, errorMessage } from '@corral/kit';
+import { ClusterError, errorMessage, etcdShimDirectory } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluster-plan.js';
 import { checkNames } from '../../model/store-settings/asked-settings.js';
 import { upCommand } from '../../model/make-plan/up-command.js';
@@ -86,6 +86,7 @@ async function inspectEtcd(file: string): Promise<RealEtcd | string> {
 function programsOn(path: string, name: string): readonly string[] {
   const found = new Map<string, string>();
   for (const folder of path.split(':').filter(isAbsolute)) {
+    if (basename(folder) === etcdShimDirectory) continue;
     const file = join(folder, name);
     try {
       accessSync(file, constants.X_OK);

@@ -12,16 +12,25 @@ export type KillLeader = (member: string) => Promise<unknown>;
 export class Store {
   /** Client URLs, which may change. */
   readonly #members: () => readonly string[];
-  readonly killLeader: KillLeader;
+  readonly #killLeader: KillLeader;
+  /** Client URLs of servers that the program has started itself. They are not members. */
+  readonly ownServers = new Set<string>();
+  /** The server whose message is being read: a fault that this message triggers acts there. */
+  current = '';
 
   constructor(members: () => readonly string[], killLeader: KillLeader) {
     this.#members = members;
-    this.killLeader = killLeader;
+    this.#killLeader = killLeader;
+  }
+
+  async killLeader(member: string): Promise<unknown> {
+    if (!this.ownServers.has(member)) return this.#killLeader(member);
+    throw new Error('the tests started this etcd themselves, so Corral does not kill its leader');
   }
 
   async revoke(id: bigint, token: string | undefined): Promise<void> {
     try {
-      await this.#ask('leaseRevoke', { id }, token);
+      await this.#ask(this.#servers(), 'leaseRevoke', { id }, token);
     } catch (error) {
       // It may have ended by itself.
       if (!String(error).includes(failures.leaseNotFound.message)) throw error;
@@ -31,19 +40,25 @@ export class Store {
   /** Compacts so far that no watch can begin at `revision`. */
   async compactPast(revision: number, token: string | undefined): Promise<void> {
     const key = 'corral/witness';
-    const { header } = await this.#ask('range', { key, countOnly: true }, token);
+    const servers = this.#servers();
+    const { header } = await this.#ask(servers, 'range', { key, countOnly: true }, token);
     let newest = header?.revision ?? 0;
     if (newest <= revision) {
       // Only a later change makes a revision one of the past.
-      await this.#ask('put', { key }, token);
-      const deleted = await this.#ask('deleteRange', { key }, token);
+      await this.#ask(servers, 'put', { key }, token);
+      const deleted = await this.#ask(servers, 'deleteRange', { key }, token);
       newest = deleted.header?.revision ?? 0;
     }
-    await this.#ask('compact', { revision: newest, physical: false }, token);
+    await this.#ask(servers, 'compact', { revision: newest, physical: false }, token);
   }
 
-  /** Asks the members in turn until one answers. */
+  #servers(): readonly string[] {
+    return this.ownServers.has(this.current) ? [this.current] : this.#members();
+  }
+
+  /** Asks the servers in turn until one answers. */
   async #ask<Name extends RpcName>(
+    servers: readonly string[],
     name: Name,
     request: Sparse<RequestOf<Name>>,
     token: string | undefined,
@@ -51,7 +66,7 @@ export class Store {
     const rpc = rpcs[name] as unknown as Rpc<RequestOf<Name>, ResponseOf<Name>>;
     const body = writeJson(rpc.request, request);
     const problems: string[] = [];
-    for (const member of this.#members()) {
+    for (const member of servers) {
       const url = new URL(rpc.gatewayPaths[0] ?? '', member);
       const answer = await post(url, body, token).catch(errorMessage);
       if (typeof answer === 'string') {

@@ -1,0 +1,59 @@
+// The addresses at which a suite's own etcd is to listen.
+import { isIP } from 'node:net';
+import { Listener, localhostAt, unbracketed } from '@corral/kit';
+import type { ListenAddress } from '@corral/kit';
+import type { Changes, Settings } from './settings.js';
+
+export const defaultClientUrl = 'http://localhost:2379';
+const wildcards = ['0.0.0.0', '[::]'];
+
+/**
+ * Corral's nodes have etcd's usual ports at addresses of their own, so nobody can bind those on all addresses. Such
+ * URLs move to 127.0.0.1.
+ */
+export async function wildcardsMoved(settings: Settings): Promise<Changes> {
+  const changes: Record<string, string> = {};
+  for (const name of ['listen-client-urls', 'listen-peer-urls']) {
+    const asked = settings.get(name);
+    if (asked === undefined) continue;
+    const urls: string[] = [];
+    for (const url of asked.split(',')) urls.push(await moved(url));
+    if (urls.join() !== asked) changes[name] = [...new Set(urls)].join();
+  }
+  return changes;
+}
+
+/** For the proxy, in place of the server. Throws an error that says why it cannot serve these URLs. */
+export function proxyAddressesOf(urls: string): readonly ListenAddress[] {
+  const addresses = urls.split(',').flatMap((text) => {
+    const url = parsed(text);
+    if (url?.protocol === 'https:') throw new Error(`${text} uses TLS`);
+    const port = Number(url?.port);
+    const host = unbracketed(url?.hostname ?? '');
+    if (url?.protocol !== 'http:' || port === 0 || (host !== 'localhost' && isIP(host) === 0)) {
+      throw new Error(`${text} is not an http URL with an IP address and a fixed port`);
+    }
+    if (host === 'localhost') return localhostAt(port);
+    // Go's wildcard listener takes IPv6 as well.
+    return host === '0.0.0.0' ? [{ host, port }, ...localhostAt(port).slice(1)] : [{ host, port }];
+  });
+  return [...new Map(addresses.map((one) => [`${one.host} ${one.port}`, one])).values()];
+}
+
+async function moved(text: string): Promise<string> {
+  const url = parsed(text);
+  if (url === undefined || !wildcards.includes(url.hostname)) return text;
+  const port = Number(url.port);
+  const isBlocked = !(await canBind('0.0.0.0', port)) && (await canBind('127.0.0.1', port));
+  return isBlocked ? `${url.protocol}//127.0.0.1:${port}` : text;
+}
+
+function parsed(text: string): URL | undefined {
+  return URL.canParse(text) ? new URL(text) : undefined;
+}
+
+async function canBind(host: string, port: number): Promise<boolean> {
+  const listener = await Listener.open([{ host, port }]).catch(() => undefined);
+  listener?.close();
+  return listener !== undefined;
+}

@@ -1,0 +1,73 @@
+// The settings with which a suite starts etcd, wherever it has put them: flags, ETCD_* variables, or a --config-file.
+import { readFileSync, writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { isMap, parseDocument } from 'yaml';
+import type { Question } from './scripts.js';
+
+export type Changes = Readonly<Record<string, string>>;
+
+export interface Settings {
+  get(name: string): string | undefined;
+  /** The command line with other values, and the variables that would conflict with it. It may write `scratchFile`. */
+  with(
+    changes: Changes,
+    scratchFile: string,
+  ): { words: readonly string[]; unset: readonly string[] };
+}
+
+type Start = Pick<Question, 'words' | 'variables' | 'cwd'>;
+
+/** Throws when the configuration file cannot be read. */
+export function settingsOf(start: Start): Settings {
+  const flags = ofFlags(start);
+  const file = flags.get('config-file');
+  if (file === undefined) return flags;
+  // With a file, etcd ignores flags and variables.
+  const document = parseDocument(readFileSync(resolve(start.cwd, file), 'utf8'), {
+    schema: 'yaml-1.1',
+    uniqueKeys: false,
+  });
+  if (document.errors.length > 0 || !isMap(document.contents)) {
+    throw new Error(`${file} is not a YAML mapping`);
+  }
+  return {
+    get(name) {
+      const value = document.get(name);
+      return typeof value === 'string' && value !== '' ? value : undefined;
+    },
+    with(changes, scratchFile) {
+      if (Object.keys(changes).length === 0) return flags.with({}, scratchFile);
+      const copy = document.clone();
+      for (const [name, value] of Object.entries(changes)) copy.set(name, value);
+      writeFileSync(scratchFile, String(copy), { mode: 0o600 });
+      return flags.with({ 'config-file': scratchFile }, scratchFile);
+    },
+  };
+}
+
+/** As Go reads them: one dash or two, the value after `=` or as the next word, and the last one counts. */
+function ofFlags({ words, variables }: Start): Settings {
+  const isBare = (word: string | undefined, name: string): boolean =>
+    word === `-${name}` || word === `--${name}`;
+  const isFlag = (word: string, name: string): boolean => isBare(word.split('=')[0], name);
+  return {
+    get(name) {
+      const at = words.findLastIndex((word) => isFlag(word, name));
+      const word = words[at];
+      if (word === undefined) return variables[variableOf(name)] || undefined;
+      return isBare(word, name) ? words[at + 1] : word.slice(word.indexOf('=') + 1);
+    },
+    with(changes) {
+      const names = Object.keys(changes);
+      const kept = words.filter(
+        (word, i) => !names.some((name) => isFlag(word, name) || isBare(words[i - 1], name)),
+      );
+      const added = Object.entries(changes).map(([name, value]) => `--${name}=${value}`);
+      return { words: [...added, ...kept], unset: names.map(variableOf) };
+    },
+  };
+}
+
+function variableOf(name: string): string {
+  return `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
+}
