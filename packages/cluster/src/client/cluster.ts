@@ -278,7 +278,7 @@ export class Cluster extends FaultShorthands {
 
   /** The present state; of a stopped cluster what the plan knows. Who asks often leaves `units` out. */
   async status(options: Partial<InspectOptions> = {}): Promise<ClusterStatus> {
-    const status = await this.#keeper.callIfHeld('status', options);
+    const status = await this.#keeper.callIfHeld('status', { ...options, caller: process.pid });
     if (status !== undefined) return status;
     const { plan } = this;
     return { ...stoppedStatus(plan), ...storeFacts(plan) };

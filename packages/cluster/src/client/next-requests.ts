@@ -35,6 +35,14 @@ export class NextRequests {
     return this.#keeper.call('nextFailure', { id, waitMs }, { signal });
   }
 
+  /**
+   * Since the cluster started, a client has sent something to its `endpoints`, or another process has asked for its
+   * addresses. Also true where that cannot be known.
+   */
+  hasClients(): Promise<boolean> {
+    return this.#keeper.call('hasClients', { caller: process.pid });
+  }
+
   /** None that waits for its request fails any more. */
   async forget(): Promise<void> {
     await this.#keeper.call('forgetFailures', {});

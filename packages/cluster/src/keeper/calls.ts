@@ -37,6 +37,8 @@ export type Calls = {
       readonly units?: boolean | undefined;
       readonly asTold?: boolean | undefined;
       readonly fresh?: boolean | undefined;
+      /** Its pid. */
+      readonly caller?: number | undefined;
     },
     ClusterStatus
   >;
@@ -61,6 +63,8 @@ export type Calls = {
   readonly reset: Call<{ readonly user?: string | undefined }, ClusterStatus>;
   /** Programs that connect from now on have requests that can fail. */
   readonly watchRequests: Call<None, undefined>;
+  /** Somebody other than the process `caller` may have used the stores. */
+  readonly hasClients: Call<{ readonly caller: number }, boolean>;
   readonly failNext: Call<FailureOrder, NextFailure>;
   /** Undefined for an id that is not known. */
   readonly nextFailure: Call<
@@ -121,6 +125,7 @@ const readers: { readonly [C in CallName]: (params: CallParams) => Calls[C]['wor
     units: params.optionalFlag('units'),
     asTold: params.optionalFlag('asTold'),
     fresh: params.optionalFlag('fresh'),
+    caller: params.optionalNumber('caller'),
   }),
   watch: (params) => ({ after: params.optionalNumber('after') }),
   events: (params) => ({
@@ -139,6 +144,7 @@ const readers: { readonly [C in CallName]: (params: CallParams) => Calls[C]['wor
   heal: (params) => ({ id: params.optionalNumber('id'), node: params.optionalText('node') }),
   reset: (params) => ({ user: params.optionalText('user') }),
   watchRequests: none,
+  hasClients: (params) => ({ caller: params.wholeNumber('caller') }),
   failNext: (params) => ({
     name: params.text('name'),
     kind: params.oneOf('kind', requestFailureKinds),

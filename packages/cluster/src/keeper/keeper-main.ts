@@ -135,6 +135,9 @@ function secretNow(): string | undefined {
   }
 }
 
+/** The first two processes that asked for the status. With it, they can reach the stores past the doors. */
+const callers = new Set<number | undefined>();
+
 const answers: Answers = {
   undoing: isUndoing,
   async boot(words, context) {
@@ -144,8 +147,11 @@ const answers: Answers = {
     if (isBooted) await controller.startThoseOff(context.emit, context.signal);
     return true;
   },
-  status: ({ units = true, asTold = false, fresh = false }) =>
-    controller.status({ units, asTold, fresh }),
+  status: ({ units = true, asTold = false, fresh = false, caller }) => {
+    if (callers.size < 2) callers.add(caller);
+    return controller.status({ units, asTold, fresh });
+  },
+  hasClients: ({ caller }) => [...callers].some((pid) => pid !== caller) || controller.hasClients(),
   async watch(words, context) {
     await observer.watch(words, (news) => context.emit(news), context.signal);
     return undefined;

@@ -24,6 +24,7 @@ import { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
 import { storyOf } from './story.js';
 import type { Surroundings } from '../../temporary-cluster/surroundings.js';
 import type { Run } from './story.js';
+import { UnreachedWarning } from './unreached.js';
 
 export type RunFlags = BootFlags & {
   readonly fault: readonly string[];
@@ -41,6 +42,7 @@ type Stage = {
   readonly context: Context;
   readonly corral: Corral;
   readonly around: Surroundings;
+  readonly warning: UnreachedWarning | undefined;
 };
 
 /** Ctrl-C has ended the command: its person knows why. */
@@ -73,8 +75,10 @@ export async function runCommand(
       if (code !== 0) return code;
     }
     around = await surround(cluster);
-    const stage = { cluster, command, flags, context, corral, around };
-    return await runAll(stage, faults, { repeat, seed });
+    const look = faults.length > 0 ? around.reach : undefined;
+    const warning = look && new UnreachedWarning(look, context);
+    const stage = { cluster, command, flags, context, corral, around, warning };
+    return await runAll(stage, faults, { repeat, seed }).finally(() => warning?.conclude());
   } finally {
     await around?.close();
     await cluster.down();
@@ -175,7 +179,7 @@ type Ended = Run & {
 };
 
 async function runOnce(stage: Stage, faults: readonly Required<PlannedFault>[]): Promise<Ended> {
-  const { cluster, command, context, around } = stage;
+  const { cluster, command, context, around, warning } = stage;
   const last = lastIdOf((await cluster.events()).events);
   // Behind a pipe many test runners drop their colours.
   const colours = context.terminal.colour.stdout ? { FORCE_COLOR: '1' } : {};
@@ -192,10 +196,11 @@ async function runOnce(stage: Stage, faults: readonly Required<PlannedFault>[]):
     isAlone: true,
   });
   const struck = breakMeanwhile(stage, faults, over.signal);
-  const code = await running.finally(() => over.abort());
+  const code = await (warning?.during(running) ?? running).finally(() => over.abort());
   const lengthMs = systemClock.now() - begun;
   recorded.finish();
   const { late, refused } = await struck;
+  await warning?.check();
   const { events } = await cluster.events(last);
   return { from, events, output: recorded.lines, code, lengthMs, faults, late, refused };
 }

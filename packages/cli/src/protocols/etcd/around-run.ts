@@ -29,6 +29,10 @@ export async function prepareRun(flags: BootFlags, context: Context): Promise<Ru
       return {
         ...way,
         complete: (environment) => shim.onPath(withTemplates(environment, addresses)),
+        async reach() {
+          if (await cluster.requests.hasClients()) return 'reached';
+          return shim.started > 0 ? 'own-etcd' : 'unreached';
+        },
         async reset() {
           await shim.stopServers();
           await way.reset();

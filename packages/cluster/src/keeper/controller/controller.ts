@@ -124,6 +124,11 @@ export class Controller {
     await this.upgrades.releaseLocks(this.#plan, world).catch(() => undefined);
   }
 
+  /** Also true where that cannot be known. */
+  async hasClients(): Promise<boolean> {
+    return (await this.#options.runtime.clients?.isUsed()) ?? true;
+  }
+
   async #servePorts(): Promise<void> {
     const { ports = [] } = this.#plan;
     if (ports.length === 0) return;

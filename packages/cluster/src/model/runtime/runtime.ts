@@ -60,6 +60,8 @@ export const endedWell: NodeEnd = { killedUnits: [], isKilled: false };
 
 /** Where programs of this machine connect. */
 export interface ClientSide {
+  /** A program has sent something. Also true where programs can reach a store unseen. */
+  isUsed(): Promise<boolean>;
   /** Serves these ports of localhost. `route` gives the members' URLs, best first. Throws ClusterError E_PORT_TAKEN. */
   servePorts(ports: readonly number[], route: () => readonly string[]): Promise<void>;
 }

@@ -42,6 +42,9 @@ export class Door {
   readonly #entries: readonly Entry[];
   readonly #pairs = new Set<RelayedPair>();
   readonly #unwatched = new Set<RelayedPair>();
+  /** Connections that may have sent nothing yet, as Corral's own probes do. */
+  readonly #open = new Set<Socket>();
+  #wasUsed = false;
   #state: DoorState = { isUp: false, there: passRule, back: passRule };
 
   constructor(plan: DoorPlan, seams: DoorSeams) {
@@ -56,6 +59,11 @@ export class Door {
   /** How many connections have nobody who watches them. */
   get unwatched(): number {
     return this.#unwatched.size;
+  }
+
+  /** A client has sent something. */
+  get isUsed(): boolean {
+    return this.#wasUsed || [...this.#open].some(({ bytesRead }) => bytesRead > 0);
   }
 
   /** Where it leads to. */
@@ -100,6 +108,11 @@ export class Door {
   }
 
   #pass(accepted: Socket, to: Target): void {
+    this.#open.add(accepted);
+    accepted.once('close', () => {
+      this.#open.delete(accepted);
+      this.#wasUsed ||= accepted.bytesRead > 0;
+    });
     const target = connect({ ...to, allowHalfOpen: true, noDelay: true });
     accepted.on('error', () => target.destroy());
     target.once('error', () => resetConnection(accepted));

@@ -15,6 +15,7 @@ import type {
 } from '../../model/runtime/request-failures.js';
 import { passRule } from '../../model/runtime/runtime.js';
 import type { ClientSide, LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
+import { nodeUrls } from '../../model/store-settings/store-urls.js';
 import type { DoorPlan, DoorState } from './door.js';
 import type { Answer, Order, Request, RouteWish, Wish } from './orders.js';
 import { planDoor } from './plan-door.js';
@@ -68,6 +69,15 @@ export class Doors implements ClientSide, RequestFailures {
       throw new ClusterError('E_PORT_TAKEN', `cannot serve --port: ${errorMessage(error)}`);
     });
     this.#ports = ports;
+  }
+
+  async isUsed(): Promise<boolean> {
+    const isUnseen = this.#plan.nodes.some((node) => {
+      const urls = nodeUrls(node).client;
+      const hasDoor = this.#planOf(node.name) !== undefined;
+      return urls.some((url) => !hasDoor || url.startsWith('https:'));
+    });
+    return isUnseen || ((await this.#tell({ kind: 'used' })) as boolean);
   }
 
   /** The link is one that clients have, and not one between nodes. */

@@ -41,6 +41,8 @@ async function obey(order: Order): Promise<unknown> {
       return undefined;
     case 'unwatched':
       return [...doors.values()].reduce((sum, door) => sum + door.unwatched, 0);
+    case 'used':
+      return [...doors.values()].some((door) => door.isUsed);
     case 'ports':
       return serveLocalPorts(order.ports, { ...seams, route });
     case 'route':

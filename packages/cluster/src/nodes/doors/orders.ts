@@ -11,7 +11,7 @@ export type Order =
     }
   | { readonly kind: 'remove' | 'reset' | 'probe'; readonly node: string }
   /** Of all doors. */
-  | { readonly kind: 'watch' | 'forget' | 'unwatched' }
+  | { readonly kind: 'watch' | 'forget' | 'unwatched' | 'used' }
   | { readonly kind: 'fail'; readonly failure: FailureOrder }
   | { readonly kind: 'ports'; readonly ports: readonly number[] }
   /** The answer to the oldest `RouteWish`. */
