@@ -13,6 +13,8 @@ import { GrpcClient, until } from './support/client.js';
 import { stores } from './support/store.js';
 import type { TestStore } from './support/store.js';
 
+const stopped = 'etcdserver: server stopped (injected by corral)';
+
 describe.each(stores)('before %s', (_, start) => {
   let store: TestStore;
   let witness: Witness;
@@ -49,7 +51,7 @@ describe.each(stores)('before %s', (_, start) => {
     await other;
     await client.call('put', { key: 'a', value: '3' });
 
-    expect(lost).toMatchObject({ code: 14, details: 'etcdserver: server stopped' });
+    expect(lost).toMatchObject({ code: 14, details: stopped });
     expect(await valueOf('a')).toBe('3');
     expect(witness.seen.filter(({ failure }) => failure !== undefined)).toMatchObject([
       { text: 'Put a', count: 2, answer: 'taken', failure: 'answer-lost' },
@@ -101,7 +103,7 @@ describe.each(stores)('before %s', (_, start) => {
 
     const refused = client.call('put', { key: 'a', value: '1' });
 
-    await expect(refused).rejects.toMatchObject({ code: 14 });
+    await expect(refused).rejects.toMatchObject({ code: 14, details: stopped });
     expect(await valueOf('a')).toBeUndefined();
     await client.call('put', { key: 'a', value: '2' });
     expect(witness.seen.map(({ answer }) => answer)).toEqual([undefined, 'taken']);

@@ -41,6 +41,14 @@ export type Failure = {
   readonly withinMs?: number;
 };
 
+/** Part of each injected error whose text no client acts on: a test that prints it has seen the fault. */
+export const injectedMark = 'injected by corral';
+
+/** The server's own text stays whole at the start, for clients that search for it. */
+export function marked(message: string): string {
+  return `${message} (${injectedMark})`;
+}
+
 /** `watch` is the request that begins one, `event` what it brings. */
 export type Sort = 'read' | 'write' | 'watch' | 'event' | 'renewal';
 

@@ -113,6 +113,14 @@ describe.each([
   ['HTTP/1.1', byHttp1],
   ['HTTP/2', byHttp2],
 ])('over %s', (_, ask) => {
+  it.each(['refused', 'throttled'] as const)('%s says that it was injected', async (kind) => {
+    witness.failNext('*', kind);
+
+    const { body } = await ask('GET', url);
+
+    expect(await text(body)).toMatch(/"message":"[^"]+ \(injected by corral\)"/);
+  });
+
   it('users stay who they are, and cannot name others', async () => {
     const forged = { 'x-remote-user': 'root' };
 

@@ -18,6 +18,7 @@ import {
 } from '@corral/grpc/http2';
 import { callOf } from '../calls/call.js';
 import { readable } from '../../machine/readable.js';
+import { marked } from '../../names/seen.js';
 import type { FailureKind } from '../../names/seen.js';
 import type { Verdict } from '../../run/run.js';
 import type { EtcdRun } from '../run/run.js';
@@ -37,6 +38,11 @@ const limits: ReadonlyMap<number, number> = new Map([
   [setting.headerTableSize, tableBytesMax],
   [setting.maxFrameSize, 16_384],
 ]);
+
+const stopped: Failure = {
+  ...failures.serverStopped,
+  message: marked(failures.serverStopped.message),
+};
 
 /** A frame, whose payload lies in `bytes` from `begin` to `end`. */
 type Frame = {
@@ -291,7 +297,7 @@ export class Http2Link {
 
 /** What clients read when a failure hits their call alone: the words of a member that ends meanwhile. */
 function failureOf(kind: FailureKind): Failure {
-  return kind === 'no-leader' ? failures.noLeader : failures.serverStopped;
+  return kind === 'no-leader' ? failures.noLeader : stopped;
 }
 
 function wholeOf({ bytes, begin, end }: Frame): Buffer {

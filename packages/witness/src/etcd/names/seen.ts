@@ -4,9 +4,6 @@ import type { Seen } from '../../names/seen.js';
 /** The answer to a request whose condition was not met. */
 export const conditionUnmet = 'condition did not hold';
 
-/** Part of each injected error whose text no client acts on: a test that prints it has seen the fault. */
-export const injectedMark = 'injected by corral';
-
 export type EtcdSeen = Seen & {
   /** How many leases the program held then. */
   readonly leases?: number;

@@ -1,6 +1,7 @@
 // The witness gives these answers in place of an API server, in the server's own words.
 import { STATUS_CODES } from 'node:http';
 import type { ServerResponse } from 'node:http';
+import { marked } from '../../names/seen.js';
 import type { Asked } from '../names/requests.js';
 
 type Status = {
@@ -13,12 +14,12 @@ type Status = {
 export const unavailable: Status = {
   code: 503,
   reason: 'ServiceUnavailable',
-  message: 'the server is currently unable to handle the request',
+  message: marked('the server is currently unable to handle the request'),
 };
 export const tooMany: Status = {
   code: 429,
   reason: 'TooManyRequests',
-  message: 'Too many requests, please try again later.',
+  message: marked('Too many requests, please try again later.'),
   details: { retryAfterSeconds: 1 },
 };
 export const unauthorized: Status = { code: 401, reason: 'Unauthorized', message: 'Unauthorized' };
