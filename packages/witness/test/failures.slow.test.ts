@@ -1,14 +1,16 @@
 // Each kind of failure, as the program sees it.
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect } from 'node:http2';
+import { promisify } from 'node:util';
 import { rpcs } from '@corral/etcd3';
 import { framed } from '@corral/grpc/messages';
 import { systemClock } from '@corral/kit';
 import { ask } from '@corral/kit/testing';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { Witness } from '../src/index.js';
-import type { FailureKind } from '../src/index.js';
+import type { EtcdSeen, FailureKind } from '../src/index.js';
 import { GrpcClient, until } from './support/client.js';
 import { stores } from './support/store.js';
 import type { TestStore } from './support/store.js';
@@ -185,6 +187,64 @@ describe.each(stores)('before %s', (_, start) => {
 
     expect(count).toBe(0);
     expect(witness.seen.at(-1)).toMatchObject({ answer: 'no such key', failure: 'lease-expired' });
+  });
+
+  const afterLoss = (): readonly string[] =>
+    witness.seen.flatMap((one: EtcdSeen) => (one.isAfterLeaseLoss === true ? one.text : []));
+
+  it('marks the puts of a client that lost a key with its lease, until it has a new one', async () => {
+    using holder = begin('lease-expired', 'Put held');
+    using bystander = new GrpcClient(url);
+    const acquire = async (client: GrpcClient, key: string): Promise<unknown> => {
+      const { id: lease } = await client.call('leaseGrant', { ttl: 60 });
+      return client.call('txn', { success: [{ requestPut: { key, lease } }] });
+    };
+    await acquire(holder, 'lock');
+    await holder.call('put', { key: 'before' });
+    await acquire(bystander, 'released');
+    await bystander.call('deleteRange', { key: 'released' });
+
+    await holder.call('put', { key: 'held' });
+    await bystander.call('put', { key: 'other' });
+    await acquire(bystander, 'lock');
+    await holder.call('deleteRange', { key: 'before' });
+    const compare = [{ key: 'lock', target: 1, createRevision: 1 }];
+    await holder.call('txn', { compare, success: [{ requestPut: { key: 'fenced' } }] });
+    await holder.call('leaseGrant', { ttl: 60 });
+    await holder.call('txn', { success: [{ requestPut: { key: 'later' } }] });
+    await acquire(holder, 'lock');
+    await holder.call('put', { key: 'again' });
+
+    expect(afterLoss()).toEqual(['Put held', 'Txn: put later']);
+  });
+
+  it.each([
+    ['lock', ['Put a']],
+    ['unlock', []],
+  ])('marks a put after the Lock service was last asked to %s: %j', async (last, marks) => {
+    using client = begin('lease-expired', 'Put a');
+    const { id: lease } = await client.call('leaseGrant', { ttl: 60 });
+    const { key } = await client.call('lock', { name: 'lock', lease });
+    if (last === 'unlock') await client.call('unlock', { key });
+
+    await client.call('put', { key: 'a' });
+
+    expect(afterLoss()).toEqual(marks);
+  });
+
+  it('marks a put over another HTTP/1.1 connection of the process that lost its lease', async () => {
+    begin('lease-expired', 'Put b').close();
+    const post = (path: string, body: string): Promise<unknown> =>
+      ask(`${url}/v3/${path}`, { method: 'POST', body });
+    await post('lease/grant', '{"ID":41,"TTL":60}');
+    await post('kv/put', '{"key":"YQ==","lease":41}');
+    watchOver(`${url}/v3/watch`, 'POST', '{"create_request":{"key":"eg=="}}');
+    await until(() => witness.seen.at(-1)?.answer === 'watching');
+
+    await post('kv/put', '{"key":"Yg=="}');
+    await promisify(execFile)('curl', ['-sf', `${url}/v3/kv/put`, '-d', '{"key":"Yw=="}']);
+
+    expect(afterLoss()).toEqual(['Put b']);
   });
 
   it('a watch ends in place of an event, and calls beside it go on', async () => {

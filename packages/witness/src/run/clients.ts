@@ -15,6 +15,7 @@ export interface Connection {
 
 export type Client = {
   readonly letter: string;
+  readonly pid?: number;
   /** Its command line, where the system tells it. */
   readonly process?: string;
   /** The name of its file or script, which is the same in each run. */
@@ -86,6 +87,7 @@ export class Clients {
 
 function describe(owner: Process, parent: Process | undefined): Omit<Client, 'letter'> {
   return {
+    pid: owner.pid,
     process: owner.words.join(' '),
     program: basename(programOf(owner.words)),
     isTest: parent?.pid === process.pid || isTestRunner(owner, parent),

@@ -1,12 +1,13 @@
 // What the witness makes of the messages of one call of the v3 API, however they are carried.
 import type { RpcName } from '@corral/etcd3';
-import { keysAskedFor, keysWritten } from '../names/v3-keys.js';
+import { changesOf, keysAskedFor } from '../names/v3-keys.js';
 import { answerOf, refusalOf } from '../names/v3-answers.js';
 import type { ResponseOf } from '../names/v3-answers.js';
 import type { RequestOf } from '../names/v3-requests.js';
 import { isRead, phraseOf } from '../names/v3-requests.js';
-import type { Asker, Entry } from '../../run/entry.js';
+import type { Entry } from '../../run/entry.js';
 import type { Verdict } from '../../run/run.js';
+import type { Caller } from '../run/caller.js';
 import type { EtcdRun } from '../run/run.js';
 import { Renewals } from './renewals.js';
 import { Watches } from './watches.js';
@@ -19,7 +20,7 @@ export interface Call {
   ended(code: number | undefined, message: string): void;
 }
 
-export function callOf(name: RpcName, run: EtcdRun, asker: Asker): Call {
+export function callOf(name: RpcName, run: EtcdRun, asker: Caller): Call {
   if (name === 'watch') return new Watches(run, asker);
   if (name === 'leaseKeepAlive') return new Renewals(run, asker);
   return new OneRequest(name, run, asker);
@@ -28,11 +29,11 @@ export function callOf(name: RpcName, run: EtcdRun, asker: Asker): Call {
 class OneRequest implements Call {
   readonly #name: RpcName;
   readonly #run: EtcdRun;
-  readonly #asker: Asker;
+  readonly #asker: Caller;
   #request: object = {};
   #entry: Entry | undefined;
 
-  constructor(name: RpcName, run: EtcdRun, asker: Asker) {
+  constructor(name: RpcName, run: EtcdRun, asker: Caller) {
     this.#name = name;
     this.#run = run;
     this.#asker = asker;
@@ -56,7 +57,7 @@ class OneRequest implements Call {
     if (this.#run.isIdle) return undefined;
     const entry = this.#entry;
     if (entry !== undefined) entry.answer ??= answerOf(this.#name, this.#request, message);
-    const verdict = this.#run.written(entry, keysWritten(this.#name, this.#request, message));
+    const verdict = this.#run.applied(entry, changesOf(this.#name, this.#request, message));
     if (entry !== undefined) this.#run.settled(entry);
     return verdict;
   }

@@ -1,6 +1,6 @@
 // One exchange of HTTP/1.1 as the witness sees it.
-import type { Asker } from '../../run/entry.js';
 import type { Verdict } from '../../run/run.js';
+import type { Caller } from '../run/caller.js';
 
 /** Gets each part of the bodies just before it is passed on; a verdict says what is to happen instead. */
 export interface Exchange {
@@ -13,7 +13,7 @@ export interface Exchange {
 }
 
 /** Its token is the value of the Authorization header. */
-export type RequestLine = Asker & { readonly method: string; readonly url: URL };
+export type RequestLine = Caller & { readonly method: string; readonly url: URL };
 
 /** Puts text together that comes in pieces, and gives its lines when they are whole. */
 export class Lines {

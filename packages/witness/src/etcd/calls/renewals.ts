@@ -2,16 +2,17 @@
 import { refusalOf } from '../names/v3-answers.js';
 import type { ResponseOf } from '../names/v3-answers.js';
 import { phraseOf } from '../names/v3-requests.js';
-import type { Asker, Entry } from '../../run/entry.js';
+import type { Entry } from '../../run/entry.js';
 import type { Verdict } from '../../run/run.js';
+import type { Caller } from '../run/caller.js';
 import type { EtcdRun } from '../run/run.js';
 
 export class Renewals {
   readonly #run: EtcdRun;
-  readonly #asker: Asker;
+  readonly #asker: Caller;
   readonly #open: Entry[] = [];
 
-  constructor(run: EtcdRun, asker: Asker) {
+  constructor(run: EtcdRun, asker: Caller) {
     this.#run = run;
     this.#asker = asker;
   }

@@ -5,8 +5,9 @@ import { rangeOf } from '../names/v3-keys.js';
 import { Phrase } from '../../names/phrase.js';
 import type { RequestOf } from '../names/v3-requests.js';
 import { sayRange } from '../names/v3-requests.js';
-import type { Asker, Entry } from '../../run/entry.js';
+import type { Entry } from '../../run/entry.js';
 import type { Verdict } from '../../run/run.js';
+import type { Caller } from '../run/caller.js';
 import type { EtcdRun } from '../run/run.js';
 
 type Range = { readonly key: string; readonly rangeEnd: string };
@@ -14,12 +15,12 @@ type Begun = { readonly range: Range; readonly entry: Entry };
 
 export class Watches {
   readonly #run: EtcdRun;
-  readonly #asker: Asker;
+  readonly #asker: Caller;
   /** Asked for, and answered in this order. */
   readonly #begun: Begun[] = [];
   readonly #watches = new Map<number, Begun>();
 
-  constructor(run: EtcdRun, asker: Asker) {
+  constructor(run: EtcdRun, asker: Caller) {
     this.#run = run;
     this.#asker = asker;
   }

@@ -91,6 +91,7 @@ export class Http1Link {
       url,
       token: headers.get('authorization'),
       connection: this.#pair,
+      isPooled: true,
     };
     const exchange = line && exchangeOf(line, this.#run, this.#disguise);
     return { method, exchange, isSent: false, isLosing: false, status: 0, answer: [] };

@@ -150,7 +150,7 @@ export class Http2Link {
 
   #streamOf(name: RpcName, block: Block): GrpcStream {
     const token = valueOf(block, 'token') ?? valueOf(block, 'authorization');
-    const asker = { token, connection: this.#pair };
+    const asker = { token, connection: this.#pair, isPooled: false };
     const contentType = valueOf(block, 'content-type') ?? 'application/grpc';
     return new GrpcStream(block.id, name, callOf(name, this.#run, asker), contentType);
   }

@@ -27,32 +27,57 @@ function askedBy(operation: Operation): readonly KeyRange[] {
   return range === undefined ? [] : [rangeOf(range)];
 }
 
-/** What it has changed, by its answer. */
-export function keysWritten(name: RpcName, request: object, response: object): readonly KeyRange[] {
-  if (name === 'put') return [oneKey((request as RequestOf<'put'>).key)];
-  if (name === 'deleteRange') {
-    const { deleted } = response as ResponseOf<'deleteRange'>;
-    return deleted > 0 ? [rangeOf(request as Range)] : [];
+/** A put with its lease (0: none; `kept`: the one that the key has), or a delete. */
+export type Change = { readonly keys: KeyRange; readonly lease: bigint | 'kept' | 'deleted' };
+
+/** What it has changed, by its response. */
+export function changesOf(name: RpcName, request: object, response: object): readonly Change[] {
+  switch (name) {
+    case 'put': {
+      const { key, lease, ignoreLease } = request as RequestOf<'put'>;
+      return [change(key, ignoreLease ? 'kept' : lease)];
+    }
+    case 'deleteRange': {
+      const { deleted } = response as ResponseOf<'deleteRange'>;
+      return deleted > 0 ? [{ keys: rangeOf(request as Range), lease: 'deleted' }] : [];
+    }
+    case 'txn': {
+      const { success, failure } = request as RequestOf<'txn'>;
+      const { succeeded, responses } = response as ResponseOf<'txn'>;
+      return (succeeded ? success : failure).flatMap((one, i) => changedBy(one, responses[i]));
+    }
+    case 'lock':
+      return [change((response as ResponseOf<'lock'>).key, (request as RequestOf<'lock'>).lease)];
+    case 'unlock':
+      return [change((request as RequestOf<'unlock'>).key, 'deleted')];
+    case 'campaign': {
+      const { leader } = response as ResponseOf<'campaign'>;
+      return leader === undefined ? [] : [change(leader.key, leader.lease)];
+    }
+    case 'resign': {
+      const { leader } = request as RequestOf<'resign'>;
+      return leader === undefined ? [] : [change(leader.key, 'deleted')];
+    }
+    default:
+      return [];
   }
-  if (name !== 'txn') return [];
-  const { success, failure } = request as RequestOf<'txn'>;
-  const { succeeded, responses } = response as ResponseOf<'txn'>;
-  return (succeeded ? success : failure).flatMap((operation, i) =>
-    writtenBy(operation, responses[i]),
-  );
 }
 
-function writtenBy(
+function change(key: string, lease: Change['lease']): Change {
+  return { keys: oneKey(key), lease };
+}
+
+function changedBy(
   { requestPut, requestDeleteRange, requestTxn }: Operation,
   result: Result | undefined,
-): readonly KeyRange[] {
-  if (requestPut !== undefined) return [oneKey(requestPut.key)];
+): readonly Change[] {
+  if (requestPut !== undefined) return changesOf('put', requestPut, {});
   const { responseDeleteRange, responseTxn } = result ?? {};
   if (requestDeleteRange !== undefined && responseDeleteRange !== undefined) {
-    return keysWritten('deleteRange', requestDeleteRange, responseDeleteRange);
+    return changesOf('deleteRange', requestDeleteRange, responseDeleteRange);
   }
   return requestTxn !== undefined && responseTxn !== undefined
-    ? keysWritten('txn', requestTxn, responseTxn)
+    ? changesOf('txn', requestTxn, responseTxn)
     : [];
 }
 

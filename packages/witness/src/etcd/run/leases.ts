@@ -46,11 +46,12 @@ export class Leases {
     return key.replace(/\d{8,}/g, hidden).replace(/[\da-f]{8,}/gi, hidden);
   }
 
-  /** All of them end now. */
-  async expire(token: string | undefined): Promise<void> {
+  /** All of them end now. Gives their ids. */
+  async expire(token: string | undefined): Promise<ReadonlySet<bigint>> {
     const ids = [...this.#held];
     this.#held.clear();
     await Promise.all(ids.map((id) => this.#store.revoke(id, token)));
+    return new Set(ids);
   }
 }
 
