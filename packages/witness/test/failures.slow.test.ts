@@ -293,26 +293,6 @@ describe.each(stores)('before %s', (_, start) => {
     expect(renewals.got.length).toBe(1);
   });
 
-  it('all requests are refused for two seconds', async () => {
-    using client = begin('no-leader', 'Put a');
-    const begun = systemClock.now();
-
-    const put = (): Promise<unknown> =>
-      client.call('put', { key: 'a' }).catch((error: unknown) => error);
-    const refusals = [
-      await put(),
-      await client.call('range', { key: 'b' }).catch((e: unknown) => e),
-    ];
-    const gateway = await ask(`${url}/v3/kv/range`, { method: 'POST', body: '{"key":"YQ=="}' });
-    while ((await put()) instanceof Error) await systemClock.sleep(20);
-
-    for (const refusal of refusals) {
-      expect(refusal).toMatchObject({ code: 14, details: 'etcdserver: no leader' });
-    }
-    expect([gateway.status, gateway.body]).toEqual([503, expect.stringContaining('no leader')]);
-    expect(systemClock.now() - begun).toBeGreaterThan(1_990);
-  });
-
   it('the store comes up late, counted from the first attempt to connect', async () => {
     witness.begin({ failure: { name: '', count: 1, kind: 'late-start' } });
     await direct.call('put', { key: 'elsewhere' });
@@ -342,14 +322,13 @@ describe.each(stores)('before %s', (_, start) => {
     using reader = begin('answer-lost', 'Get all below large/');
     await expect(reader.call('range', all)).rejects.toMatchObject({ code: 14 });
     const { kvs } = await reader.call('range', all);
-    using writer = begin('no-leader', 'Put large/0');
-    const put = (key: string): Promise<unknown> => writer.call('put', { key, value });
-    await expect(put('large/0')).rejects.toMatchObject({ code: 14 });
-    await Promise.allSettled(keys.map(put));
-    while (witness.seen.at(-1)?.answer !== 'taken') {
-      await put('large/1').catch(() => systemClock.sleep(20));
-    }
+    witness.begin({ failure: { name: 'Put large/0', count: 1, kind: 'refused', times: 20 } });
+    using writer = new GrpcClient(url);
+    const put = (): Promise<unknown> => writer.call('put', { key: 'large/0', value });
+    const refused = await Promise.allSettled(keys.map(put));
+    await put();
 
+    expect(refused.filter(({ status }) => status === 'rejected').length).toBe(20);
     expect(kvs.length).toBe(20);
   });
 

@@ -78,6 +78,9 @@ it('has one case for each kind of failure and class of requests, the best first'
     'no-leader: Get config/a',
     'no-leader: Put jobs/2',
     'no-leader: Watch all below hosts/',
+    'unavailable: Get config/a',
+    'unavailable: Put jobs/2',
+    'unavailable: Watch all below hosts/',
     'late-start: ',
   ]);
 });

@@ -20,7 +20,12 @@ export const outageMs = 2_000;
 const overtakenWithinMs = 2_000;
 
 /** What is to happen to a message instead of passing it on, once `ready` has resolved. */
-export type Verdict = { readonly kind: FailureKind; readonly ready?: Promise<unknown> };
+export type Verdict = {
+  readonly kind: FailureKind;
+  readonly ready?: Promise<unknown>;
+  /** The client gets it as the server's response, and the server never gets the request. */
+  readonly error?: { readonly code: number; readonly message: string };
+};
 
 export type RunOptions = {
   readonly failure?: Failure;
@@ -79,7 +84,7 @@ export abstract class Run {
     const entry = this.#entryOf(request, now);
     if (entry.isSpared === true) return [entry];
     const awaited = this.#awaited.take(entry);
-    const verdict = this.#verdictOn(entry, request.asker, awaited);
+    const verdict = this.#verdictOn(entry, request, awaited);
     if (awaited !== undefined) this.#tellOf(entry, request.asker, awaited.onEnd, verdict);
     return verdict === undefined ? [entry] : [entry, verdict];
   }
@@ -140,10 +145,11 @@ export abstract class Run {
 
   #verdictOn(
     entry: Entry,
-    asker: Asker,
+    request: Request,
     awaited: Pick<Failure, 'kind' | 'withinMs'> | undefined,
   ): Verdict | undefined {
-    const kind = awaited?.kind ?? this.lasting(entry);
+    const { asker } = request;
+    const kind = awaited?.kind ?? this.lasting(request);
     if (kind === undefined) return undefined;
     if (kind === 'overtaken') {
       return { kind, ready: this.#letOvertake(entry, asker, awaited?.withinMs) };
@@ -188,7 +194,7 @@ export abstract class Run {
   }
 
   /** A failure that began with an earlier request, and hits this one, too. */
-  protected abstract lasting(entry: Entry): FailureKind | undefined;
+  protected abstract lasting(request: Request): FailureKind | undefined;
 
   /** Begins a failure. The request goes on when the result has resolved; where it rejects, there was no failure. */
   protected abstract prepare(

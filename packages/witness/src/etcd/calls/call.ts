@@ -1,5 +1,6 @@
 // What the witness makes of the messages of one call of the v3 API, however they are carried.
 import type { RpcName } from '@corral/etcd3';
+import { needOf } from '../names/needs.js';
 import { changesOf, keysAskedFor } from '../names/v3-keys.js';
 import { answerOf, refusalOf } from '../names/v3-answers.js';
 import type { ResponseOf } from '../names/v3-answers.js';
@@ -45,7 +46,8 @@ class OneRequest implements Call {
     const sort = isRead(this.#name, message) ? 'read' : 'write';
     const phrase = phraseOf(this.#name, message);
     const keys = keysAskedFor(this.#name, message);
-    const [entry, verdict] = this.#run.pass({ phrase, sort, asker: this.#asker, keys });
+    const need = this.#asker.wantsLeader ? 'hasleader' : needOf(this.#name, message);
+    const [entry, verdict] = this.#run.pass({ phrase, sort, asker: this.#asker, keys, need });
     this.#entry = entry;
     return verdict;
   }

@@ -1,4 +1,5 @@
 // One exchange of HTTP/1.1 as the witness sees it.
+import type { Failure } from '@corral/etcd3';
 import type { Verdict } from '../../run/run.js';
 import type { Caller } from '../run/caller.js';
 
@@ -8,8 +9,8 @@ export interface Exchange {
   response(status: number, body: Buffer, isLast: boolean): Verdict | undefined;
   /** Changes the whole body of the answer, which waits for that. */
   readonly rewrite: ((body: string) => string) | undefined;
-  /** What a member without a leader answers. */
-  readonly refusal: { readonly status: string; readonly body: string };
+  /** The body of a response with that error, where the API has gRPC's errors. */
+  bodyOf?(error: Failure): string;
 }
 
 /** Its token is the value of the Authorization header. */

@@ -1,6 +1,11 @@
 // A call of the v3 API through the JSON gateway.
-import { failures, readJson, readJsonMessages, readJsonResult, rpcs } from '@corral/etcd3';
-import { rpcOfGatewayPath, writeJson, writeJsonFailure } from '@corral/etcd3';
+import { readJson, readJsonMessages, readJsonResult, rpcs } from '@corral/etcd3';
+import {
+  rpcOfGatewayPath,
+  writeJson,
+  writeJsonFailure,
+  writeJsonStreamFailure,
+} from '@corral/etcd3';
 import type { JsonMessages, Member, MessageType, RpcName } from '@corral/etcd3';
 import type { Verdict } from '../../run/run.js';
 import type { EtcdRun } from '../run/run.js';
@@ -17,10 +22,6 @@ type Failure = { readonly code?: number; readonly message?: string; readonly err
 
 export class GatewayExchange implements Exchange {
   readonly rewrite: ((body: string) => string) | undefined = undefined;
-  readonly refusal = {
-    status: '503 Service Unavailable',
-    body: writeJsonFailure(failures.noLeader),
-  };
   readonly #call: Call;
   readonly #request: Type;
   readonly #response: Type;
@@ -73,6 +74,10 @@ export class GatewayExchange implements Exchange {
     const { code = 2, message, error } = readable(() => JSON.parse(text) as Failure) ?? {};
     this.#call.ended(code, message ?? error ?? (text.trim() || `status ${status}`));
     return undefined;
+  }
+
+  bodyOf(error: { readonly code: number; readonly message: string }): string {
+    return this.#isStream ? writeJsonStreamFailure(error) : writeJsonFailure(error);
   }
 
   /** The lines of a stream. */

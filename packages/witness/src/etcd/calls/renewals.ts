@@ -11,6 +11,7 @@ export class Renewals {
   readonly #run: EtcdRun;
   readonly #asker: Caller;
   readonly #open: Entry[] = [];
+  #isNew = true;
 
   constructor(run: EtcdRun, asker: Caller) {
     this.#run = run;
@@ -19,7 +20,9 @@ export class Renewals {
 
   request(message: object): Verdict | undefined {
     const phrase = phraseOf('leaseKeepAlive', message);
-    const [entry, verdict] = this.#run.pass({ phrase, sort: 'renewal', asker: this.#asker });
+    const need = this.#isNew && this.#asker.wantsLeader ? 'hasleader' : 'leader';
+    this.#isNew = false;
+    const [entry, verdict] = this.#run.pass({ phrase, sort: 'renewal', asker: this.#asker, need });
     this.#open.push(entry);
     return verdict;
   }

@@ -26,7 +26,6 @@ const unmet: ReadonlySet<number> = new Set([101, 105]);
 
 export class V2Exchange implements Exchange {
   readonly rewrite = undefined;
-  readonly refusal = v2Refusal;
   readonly #line: RequestLine;
   readonly #run: EtcdRun;
   readonly #key: string;
@@ -57,9 +56,11 @@ export class V2Exchange implements Exchange {
         ? 'read'
         : 'write';
     const phrase = this.#phrase(this.#isWatch ? 'Watch' : method).say(conditionOf(words));
+    const isLocal = this.#isWatch || (sort === 'read' && words.get('quorum') !== 'true');
     const [entry, verdict] = this.#run.pass({
       phrase,
       sort,
+      need: isLocal ? undefined : 'leader',
       asker: this.#line,
       isV2: true,
       keys: [this.#range],
@@ -108,16 +109,6 @@ export class V2Exchange implements Exchange {
     return new Phrase().say(`${verb} ${keysPath}/`).key(this.#key);
   }
 }
-
-const v2Refusal = {
-  status: '500 Internal Server Error',
-  body: `${JSON.stringify({
-    errorCode: 300,
-    message: 'Raft Internal Error',
-    cause: 'etcdserver: no leader',
-    index: 0,
-  })}\n`,
-};
 
 function conditionOf(words: URLSearchParams): string {
   const conditions: string[] = [];

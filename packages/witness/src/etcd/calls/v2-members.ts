@@ -6,7 +6,6 @@ type Members = { readonly members: readonly { readonly clientURLs: readonly stri
 
 export class V2Members implements Exchange {
   readonly rewrite: ((body: string) => string) | undefined = undefined;
-  readonly refusal = { status: '500 Internal Server Error', body: '' };
 
   constructor(path: string, disguise: Disguise) {
     if (disguise.isNone) return;

@@ -19,6 +19,7 @@ export class Watches {
   /** Asked for, and answered in this order. */
   readonly #begun: Begun[] = [];
   readonly #watches = new Map<number, Begun>();
+  #isNew = true;
 
   constructor(run: EtcdRun, asker: Caller) {
     this.#run = run;
@@ -29,8 +30,12 @@ export class Watches {
     const { createRequest } = message as RequestOf<'watch'>;
     if (createRequest === undefined) return undefined;
     const phrase = watchPhrase(createRequest);
+    // etcd ends an open stream only after three election timeouts without a leader, which is longer than the fault.
+    const need = this.#isNew && this.#asker.wantsLeader ? 'hasleader' : undefined;
+    this.#isNew = false;
     const [entry, verdict] = this.#run.pass({
       phrase,
+      need,
       sort: 'watch',
       asker: this.#asker,
       keys: [rangeOf(createRequest)],

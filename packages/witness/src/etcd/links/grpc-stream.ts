@@ -11,8 +11,8 @@ export class GrpcStream {
   readonly id: number;
   readonly name: RpcName;
   readonly contentType: string;
-  /** Frames of the client that wait for a failure. */
-  waiting: Buffer[] | undefined;
+  /** While a fault holds a request: each takes up a frame that the client has sent after it. */
+  waiting: (() => void)[] | undefined;
   /** The answer does not reach the client. */
   isLosing = false;
   /** The client has its end: nothing of it passes any more. */

@@ -1,5 +1,6 @@
 // A connection of HTTP/1.1 through the witness. Bytes pass as they are; only the last part of a message waits until
 // it is judged.
+import type { Failure } from '@corral/etcd3';
 import type { Disguise } from '../calls/disguise.js';
 import type { Exchange, RequestLine } from '../calls/exchange.js';
 import { GatewayExchange } from '../calls/gateway-exchange.js';
@@ -92,6 +93,7 @@ export class Http1Link {
       token: headers.get('authorization'),
       connection: this.#pair,
       isPooled: true,
+      wantsLeader: headers.get('grpc-metadata-hasleader') === 'true',
     };
     const exchange = line && exchangeOf(line, this.#run, this.#disguise);
     return { method, exchange, isSent: false, isLosing: false, status: 0, answer: [] };
@@ -103,7 +105,7 @@ export class Http1Link {
   }
 
   /** This piece completes a request that is to fail. */
-  #failRequest(piece: Piece, open: Open, { kind, ready }: Verdict): void {
+  #failRequest(piece: Piece, open: Open, { kind, ready, error }: Verdict): void {
     if (kind === 'answer-lost') {
       open.isLosing = true;
       this.#pass(piece, open);
@@ -112,22 +114,23 @@ export class Http1Link {
       void ready.then(() => {
         const waiting = this.#waiting ?? [];
         this.#waiting = undefined;
-        this.#pass(piece, open);
+        if (error === undefined) this.#pass(piece, open);
+        else this.#refuse(piece, open, error);
         for (const next of waiting) this.#clientSends(next);
       });
-    } else if (kind === 'no-leader') {
-      this.#refuse(piece, open);
+    } else if (error !== undefined) {
+      this.#refuse(piece, open, error);
     } else {
       this.#pair.destroy();
     }
   }
 
   /** Answers in place of the member, who may know of the request: then the connection is of no more use. */
-  #refuse(piece: Piece, open: Open): void {
-    const { status = '', body = '' } = open.exchange?.refusal ?? {};
+  #refuse(piece: Piece, open: Open, error: Failure): void {
+    const body = open.exchange?.bodyOf?.(error) ?? '';
     const keeps = piece.isLast && !open.isSent && this.#open.length === 1;
     const head = [
-      `HTTP/1.1 ${status}`,
+      'HTTP/1.1 503 Service Unavailable',
       'Content-Type: application/json',
       `Content-Length: ${Buffer.byteLength(body)}`,
       ...(keeps ? [] : ['Connection: close']),
@@ -137,8 +140,7 @@ export class Http1Link {
       this.#open.pop();
       return;
     }
-    this.#pair.client.end();
-    this.#pair.member.destroy();
+    this.#pair.end();
   }
 
   #hasBody({ first }: Head): boolean {

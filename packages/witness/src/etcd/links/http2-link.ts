@@ -8,6 +8,7 @@ import {
   failureFrame,
   frameFlag,
   frameHeadBytes,
+  frameOf,
   frameType,
   http2Error,
   numberFrame,
@@ -18,8 +19,7 @@ import {
 } from '@corral/grpc/http2';
 import { callOf } from '../calls/call.js';
 import { readable } from '../../machine/readable.js';
-import { marked } from '../../names/seen.js';
-import type { FailureKind } from '../../names/seen.js';
+import { injectedMark, marked } from '../../names/seen.js';
 import type { Verdict } from '../../run/run.js';
 import type { EtcdRun } from '../run/run.js';
 import { GrpcStream } from './grpc-stream.js';
@@ -39,6 +39,7 @@ const limits: ReadonlyMap<number, number> = new Map([
   [setting.maxFrameSize, 16_384],
 ]);
 
+/** What clients read when a fault ends their call: the text of a member that stops meanwhile. */
 const stopped: Failure = {
   ...failures.serverStopped,
   message: marked(failures.serverStopped.message),
@@ -66,6 +67,8 @@ export class Http2Link {
   readonly #streams = new Map<number, GrpcStream>();
   /** Bytes that the client got beyond those of the member, who must not hear of them. */
   #unasked = 0;
+  /** The connection ends with the next frames that leave. */
+  #isStopping = false;
 
   constructor(pair: Pair, run: EtcdRun, disguise: Disguise) {
     this.#pair = pair;
@@ -86,7 +89,19 @@ export class Http2Link {
     pair.member.on('data', (chunk: Buffer) => this.#read(member, chunk));
   }
 
+  /** Ends all calls and the connection, as a member does that stops. */
+  stop(): void {
+    this.#toClient.push(goAway());
+    for (const stream of this.#streams.values()) {
+      if (!stream.isOver) stream.ended(undefined);
+      this.#end(stream, stopped);
+    }
+    this.#isStopping = true;
+    this.#flush();
+  }
+
   #read(reader: FrameReader, chunk: Buffer): void {
+    if (this.#pair.client.writableEnded) return;
     try {
       reader.read(chunk);
     } catch {
@@ -103,6 +118,7 @@ export class Http2Link {
     if (this.#toClient.length > 0) this.#pair.send(client, joined(this.#toClient));
     this.#toMember = [];
     this.#toClient = [];
+    if (this.#isStopping) this.#pair.end();
   }
 
   #clientSends(frame: Frame): void {
@@ -128,8 +144,13 @@ export class Http2Link {
 
   /** The client wants no answer any more. */
   #giveUp(stream: GrpcStream): void {
-    stream.isOver = true;
     stream.ended(undefined);
+    this.#forget(stream);
+  }
+
+  /** One side has ended it, perhaps while a fault holds its request. */
+  #forget(stream: GrpcStream): void {
+    stream.isOver = true;
     this.#streams.delete(stream.id);
   }
 
@@ -144,13 +165,16 @@ export class Http2Link {
       this.#toMember.push(...this.#fromClient.pass(block));
     } else {
       const frames = this.#fromClient.keepBack(block);
-      known.waiting?.push(...frames);
+      known.waiting?.push(() => {
+        if (!known.isOver) this.#toMember.push(...frames);
+      });
     }
   }
 
   #streamOf(name: RpcName, block: Block): GrpcStream {
     const token = valueOf(block, 'token') ?? valueOf(block, 'authorization');
-    const asker = { token, connection: this.#pair, isPooled: false };
+    const wantsLeader = valueOf(block, 'hasleader') === 'true';
+    const asker = { token, connection: this.#pair, isPooled: false, wantsLeader };
     const contentType = valueOf(block, 'content-type') ?? 'application/grpc';
     return new GrpcStream(block.id, name, callOf(name, this.#run, asker), contentType);
   }
@@ -160,7 +184,7 @@ export class Http2Link {
     if (stream.isOver) {
       this.#creditClient(frame);
     } else if (stream.waiting !== undefined) {
-      stream.waiting.push(wholeOf(frame));
+      stream.waiting.push(() => this.#clientData(frame, stream));
     } else {
       const verdict = stream.request(dataOf(frame));
       if (verdict === undefined) this.#toMember.push(wholeOf(frame));
@@ -169,20 +193,23 @@ export class Http2Link {
   }
 
   /** What the client has just sent completes a request that is to fail. */
-  #failRequest(frame: Frame, stream: GrpcStream, { kind, ready }: Verdict): void {
+  #failRequest(frame: Frame, stream: GrpcStream, { kind, ready, error }: Verdict): void {
     if (kind === 'answer-lost' && rpcs[stream.name].streams === 'none') {
       stream.isLosing = true;
       this.#toMember.push(wholeOf(frame));
     } else if (ready !== undefined) {
-      stream.waiting = [wholeOf(frame)];
+      const waiting = (stream.waiting = [] as (() => void)[]);
       void ready.then(() => {
-        if (!stream.isOver) this.#toMember.push(...(stream.waiting ?? []));
         stream.waiting = undefined;
+        if (error !== undefined) this.#end(stream, error);
+        if (stream.isOver) this.#creditClient(frame);
+        else this.#toMember.push(wholeOf(frame));
+        for (const takeUp of waiting) takeUp();
         this.#flush();
       });
     } else {
       this.#creditClient(frame);
-      this.#end(stream, failureOf(kind));
+      this.#end(stream, error ?? stopped);
     }
   }
 
@@ -204,10 +231,10 @@ export class Http2Link {
     } else if (type === frameType.reset && !stream.isOver) {
       stream.ended(undefined);
       if (stream.isLosing) {
-        this.#end(stream, failureOf('answer-lost'));
+        this.#end(stream, stopped);
       } else {
         this.#toClient.push(wholeOf(frame));
-        this.#streams.delete(id);
+        this.#forget(stream);
       }
     } else if (!stream.isOver) {
       this.#toClient.push(wholeOf(frame));
@@ -223,12 +250,12 @@ export class Http2Link {
       stream.ended(code, readable(() => decodeURIComponent(message)) ?? message);
     }
     if (stream.isLosing) {
-      if (block.endsStream) this.#end(stream, failureOf('answer-lost'));
+      if (block.endsStream) this.#end(stream, stopped);
       return;
     }
     stream.hasHead = true;
     this.#toClient.push(...this.#fromMember.pass(block));
-    if (block.endsStream) this.#streams.delete(block.id);
+    if (block.endsStream) this.#forget(stream);
   }
 
   #memberData(frame: Frame, stream: GrpcStream): void {
@@ -242,7 +269,7 @@ export class Http2Link {
       this.#toMember.push(credit(frame.id, frame));
     } else if (verdict !== undefined) {
       this.#creditMember(frame);
-      this.#end(stream, failureOf(verdict.kind), verdict.ready);
+      this.#end(stream, stopped, verdict.ready);
     } else {
       const changed = disguised(stream.name, frame.flags, frame.id, dataOf(frame), this.#disguise);
       this.#toClient.push(changed ?? wholeOf(frame));
@@ -252,6 +279,7 @@ export class Http2Link {
 
   /** The client gets a failure in place of all that is still to come, and the member hears that nobody waits. */
   #end(stream: GrpcStream, failure: Failure, ready?: Promise<unknown>): void {
+    if (stream.isOver) return;
     stream.isOver = true;
     this.#toMember.push(numberFrame(frameType.reset, stream.id, http2Error.cancel));
     const tell = (): void => {
@@ -295,9 +323,11 @@ export class Http2Link {
   }
 }
 
-/** What clients read when a failure hits their call alone: the words of a member that ends meanwhile. */
-function failureOf(kind: FailureKind): Failure {
-  return kind === 'no-leader' ? failures.noLeader : stopped;
+/** It names the highest stream there can be, so no client takes a call for unprocessed and retries it unasked. */
+function goAway(): Buffer {
+  const head = Buffer.alloc(8);
+  head.writeUInt32BE(2 ** 31 - 1);
+  return frameOf(frameType.goAway, 0, 0, Buffer.concat([head, Buffer.from(injectedMark)]));
 }
 
 function wholeOf({ bytes, begin, end }: Frame): Buffer {

@@ -59,6 +59,17 @@ export class Pair implements Connection {
     }
   }
 
+  /** The client still gets what was sent to it. */
+  end(): void {
+    this.client.end().resume();
+    this.member.destroy();
+  }
+
+  reset(): void {
+    resetConnection(this.#wire);
+    this.member.destroy();
+  }
+
   destroy(): void {
     this.client.destroy();
     this.member.destroy();

@@ -160,6 +160,9 @@ type Kind = {
 
 const isMortal = ({ sort, isKillable }: Seen): boolean => sort === 'write' && isKillable === true;
 
+/** A watch, too: changes that come before it begins must not be lost. */
+const startsOutage = ({ sort }: Seen): boolean => requests.includes(sort) || sort === 'watch';
+
 const kinds: readonly Kind[] = [
   // They come where somebody has asked for them.
   { kind: 'killed-before', suits: isMortal },
@@ -180,12 +183,8 @@ const kinds: readonly Kind[] = [
     suits: ({ sort }) => requests.includes(sort) || sort === 'event',
     ofSorts: true,
   },
-  // Changes that come before a watch begins must not be lost.
-  {
-    kind: 'no-leader',
-    suits: ({ sort }) => requests.includes(sort) || sort === 'watch',
-    ofSorts: true,
-  },
+  { kind: 'no-leader', suits: startsOutage, ofSorts: true },
+  { kind: 'unavailable', suits: startsOutage, ofSorts: true },
 ];
 
 /** The same for requests whose names differ in digits, or only behind the first part of a key in the root. */

@@ -4,24 +4,29 @@ import type { Clock } from '@corral/kit';
 import { withKeys } from '../../names/phrase.js';
 import type { FailureKind } from '../../names/seen.js';
 import type { Asker, Entry, Request } from '../../run/entry.js';
-import { Run, outageMs } from '../../run/run.js';
+import { Run } from '../../run/run.js';
 import type { RunOptions, Verdict } from '../../run/run.js';
+import type { Need } from '../names/needs.js';
 import type { EtcdSeen } from '../names/seen.js';
 import type { Change } from '../names/v3-keys.js';
 import type { Caller } from './caller.js';
+import { Election } from './election.js';
 import { LeaseLosses } from './lease-losses.js';
 import { Leases } from './leases.js';
+import { Restart } from './restart.js';
 import type { Store } from './store.js';
 
 const etcdctl = /(^|\/)etcdctl(\.js)?$/;
 
-type EtcdRequest = Request & Pick<EtcdSeen, 'isV2'> & { readonly asker: Caller };
+type EtcdRequest = Request &
+  Pick<EtcdSeen, 'isV2'> & { readonly asker: Caller; readonly need?: Need | undefined };
 
 export class EtcdRun extends Run {
   readonly leases: Leases;
+  readonly restart: Restart;
   readonly #store: Store;
   readonly #losses: LeaseLosses | undefined;
-  #leaderlessUntil = -Infinity;
+  readonly #election: Election;
 
   constructor(clock: Clock, store: Store, run: RunOptions = {}) {
     const expires = run.failure?.kind === 'lease-expired';
@@ -30,18 +35,21 @@ export class EtcdRun extends Run {
     this.#losses = expires ? new LeaseLosses() : undefined;
     this.#store = store;
     this.leases = new Leases(store);
+    this.restart = new Restart(clock);
+    this.#election = new Election(clock);
   }
 
   override get isIdle(): boolean {
-    return super.isIdle && !this.#isLeaderless;
+    return super.isIdle && !this.#election.isUnderWay && !this.restart.isUnderWay;
   }
 
   override pass(request: EtcdRequest): [entry: Entry, verdict?: Verdict] {
     if (this.isIdle) return super.pass(request);
     const parts = withKeys(request.phrase.parts, (key) => this.leases.hide(key));
     const facts = { leases: this.leases.size, isV2: request.isV2 ?? false };
-    const [entry, verdict] = super.pass({ ...request, parts, facts });
+    const [entry, found] = super.pass({ ...request, parts, facts });
     this.#losses?.sent(entry, this.#ownerOf(request.asker));
+    const verdict = found?.kind === 'no-leader' ? this.#withoutLeader(entry, request) : found;
     return verdict === undefined ? [entry] : [entry, verdict];
   }
 
@@ -66,8 +74,9 @@ export class EtcdRun extends Run {
     return { kind: 'watch-compacted', ready };
   }
 
-  protected lasting({ sort }: Entry): FailureKind | undefined {
-    return this.#isLeaderless && sort !== 'event' ? 'no-leader' : undefined;
+  protected lasting({ need }: EtcdRequest): FailureKind | undefined {
+    if (this.restart.isUnderWay) return 'unavailable';
+    return this.#election.isUnderWay && need !== undefined ? 'no-leader' : undefined;
   }
 
   protected prepare(
@@ -75,9 +84,8 @@ export class EtcdRun extends Run {
     entry: Entry,
     { token, connection }: Asker,
   ): Promise<unknown> | undefined {
-    if (kind === 'no-leader' && !this.#isLeaderless) {
-      this.#leaderlessUntil = this.clock.now() + outageMs;
-    }
+    if (kind === 'no-leader') this.#election.begin();
+    if (kind === 'unavailable') this.restart.begin();
     if (kind === 'lease-expired') {
       const expire = (): Promise<ReadonlySet<bigint>> => this.leases.expire(token);
       return this.#losses?.follow(expire, entry) ?? expire();
@@ -86,6 +94,7 @@ export class EtcdRun extends Run {
   }
 
   protected isSettledLater({ sort, isV2 }: EtcdSeen, kind: FailureKind | undefined): boolean {
+    if (kind === 'no-leader') return sort === 'read' || sort === 'write';
     return kind === 'watch-compacted' && sort === 'event' && isV2 !== true;
   }
 
@@ -94,7 +103,11 @@ export class EtcdRun extends Run {
     return isPooled ? String(pid) : letter;
   }
 
-  get #isLeaderless(): boolean {
-    return this.clock.now() < this.#leaderlessUntil;
+  #withoutLeader(entry: Entry, { need, asker }: EtcdRequest): Verdict | undefined {
+    const verdict = this.#election.verdictOn(need, asker.connection.url);
+    if (verdict?.error !== undefined) {
+      void Promise.resolve(verdict.ready).then(() => this.settled(entry));
+    }
+    return verdict;
   }
 }

@@ -1,0 +1,29 @@
+// The time in which `unavailable` takes all members away, as when they restart together.
+import type { Clock } from '@corral/kit';
+import { outageMs } from '../../run/run.js';
+
+export class Restart {
+  readonly #clock: Clock;
+  readonly #listeners = new Set<() => void>();
+  #until = -Infinity;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get isUnderWay(): boolean {
+    return this.#clock.now() < this.#until;
+  }
+
+  begin(): void {
+    if (this.isUnderWay) return;
+    this.#until = this.#clock.now() + outageMs;
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Gives the function that removes the listener. */
+  onBegin(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+}
