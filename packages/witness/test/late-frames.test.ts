@@ -1,44 +1,83 @@
-// Frames that cross each other when a call has just been failed.
+// The order of frames when a fault ends a call while others are in flight.
 import { EventEmitter } from 'node:events';
 import { rpcs } from '@corral/etcd3';
 import { clientPreface, frameOf, frameType, headerFrames, numberFrame } from '@corral/grpc/http2';
-import { systemClock } from '@corral/kit';
+import { framed } from '@corral/grpc/messages';
+import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { Disguise } from '../src/etcd/calls/disguise.js';
-import { Http2Link } from '../src/etcd/links/http2-link.js';
-import { framed } from '@corral/grpc/messages';
+import { beginLink } from '../src/etcd/links/begin-link.js';
 import type { Pair } from '../src/etcd/links/pair.js';
 import { EtcdRun } from '../src/etcd/run/run.js';
 import { Store } from '../src/etcd/run/store.js';
+import { outageMs } from '../src/index.js';
+import type { FailureKind } from '../src/index.js';
+
+const settings = frameOf(frameType.settings, 0, 0, Buffer.alloc(0));
+
+/** The client has sent `Get a` without waiting for the member. `toClient` has the types of frames, and `end`. */
+function askedAtOnce(kind: FailureKind, metadata: readonly [string, string][] = []) {
+  const [client, member] = [new EventEmitter(), new EventEmitter()];
+  const toClient: (number | 'end')[] = [];
+  const send = (to: EventEmitter, bytes: Buffer): void => {
+    for (let at = 0; to === client && at < bytes.length; at += 9 + bytes.readUIntBE(at, 3)) {
+      toClient.push(bytes.readUInt8(at + 3));
+    }
+  };
+  const end = (): number => toClient.push('end');
+  const pair = { client, member, send, end, onGone: () => undefined } as unknown as Pair;
+  const store = new Store(
+    () => [],
+    () => Promise.resolve(),
+  );
+  const clock = new ManualClock();
+  const run = new EtcdRun(clock, store, { failure: { name: 'Get a', count: 1, kind } });
+  beginLink(pair, run, new Disguise());
+  const message = framed(rpcs.range.request.encode({ key: 'a' }));
+  const head = headersOf([[':path', rpcs.range.path], ...metadata]);
+  client.emit('data', Buffer.concat([clientPreface, head, frameOf(frameType.data, 1, 1, message)]));
+  return { client, member, toClient, clock };
+}
+
+function headersOf(fields: readonly [string, string][]): Buffer {
+  const [frame] = headerFrames(fields);
+  frame![8] = 1;
+  return frame!;
+}
+
+it.each([
+  ['refused', frameType.headers],
+  ['no-leader', frameType.headers],
+  ['unavailable', 'end'],
+] as const)("%s at the first request comes after the member's SETTINGS", (kind, last) => {
+  const { member, toClient } = askedAtOnce(kind, [['hasleader', 'true']]);
+  const early = [...toClient];
+
+  member.emit('data', settings);
+
+  expect(early).toEqual([]);
+  expect(toClient[0]).toBe(frameType.settings);
+  expect(toClient).toContain(frameType.headers);
+  expect(toClient.at(-1)).toBe(last);
+});
 
 it('what a member sends of a call that was failed never reaches the client', () => {
-  const [client, member] = [new EventEmitter(), new EventEmitter()];
-  const toClient: number[] = [];
-  const send = (to: EventEmitter, bytes: Uint8Array): void => {
-    if (to === client) toClient.push(bytes[3] ?? -1);
-  };
-  const pair = { client, member, send, destroy: () => undefined } as unknown as Pair;
-  const failure = { name: 'Put a', count: 1, kind: 'refused' } as const;
-  const run = new EtcdRun(
-    systemClock,
-    new Store(
-      () => [],
-      () => Promise.resolve(),
-    ),
-    { failure },
-  );
-  new Http2Link(pair, run, new Disguise([], []));
-  const [head] = headerFrames([[':path', rpcs.put.path]]);
-  const message = framed(rpcs.put.request.encode({ key: 'a' }));
-  const [trailers] = headerFrames([['grpc-status', '1']]);
-  for (const frame of [head!, trailers!]) frame[8] = 1;
-
-  client.emit('data', Buffer.concat([clientPreface, head!]));
-  client.emit('data', frameOf(frameType.data, 1, 1, message));
+  const { client, member, toClient } = askedAtOnce('refused');
+  member.emit('data', settings);
   const atFirst = toClient.splice(0);
-  client.emit('data', numberFrame(frameType.reset, 1, 8));
-  member.emit('data', trailers);
 
-  expect(atFirst.length).toBe(1);
+  client.emit('data', numberFrame(frameType.reset, 1, 8));
+  member.emit('data', headersOf([['grpc-status', '1']]));
+
+  expect(atFirst).toContain(frameType.headers);
   expect(toClient).toEqual([]);
+});
+
+it('a held call that the member has ended at its deadline gets no second end', async () => {
+  const { member, toClient, clock } = askedAtOnce('no-leader');
+
+  member.emit('data', Buffer.concat([settings, numberFrame(frameType.reset, 1, 8)]));
+  await clock.advance(outageMs);
+
+  expect(toClient).toEqual([frameType.settings, frameType.reset, frameType.windowUpdate]);
 });

@@ -69,6 +69,8 @@ export class Http2Link {
   #unasked = 0;
   /** The connection ends with the next frames that leave. */
   #isStopping = false;
+  /** The member's first frame has come. No frame may reach the client before that one. (RFC 9113, 3.4) */
+  #hasPreface = false;
 
   constructor(pair: Pair, run: EtcdRun, disguise: Disguise) {
     this.#pair = pair;
@@ -81,8 +83,10 @@ export class Http2Link {
     );
     const member = new FrameReader(
       () => undefined,
-      (type, flags, id, bytes, begin, end) =>
-        this.#memberSends({ type, flags, id, bytes, begin, end }),
+      (type, flags, id, bytes, begin, end) => {
+        this.#memberSends({ type, flags, id, bytes, begin, end });
+        this.#hasPreface = true;
+      },
     );
     member.isOpen = true;
     pair.client.on('data', (chunk: Buffer) => this.#read(client, chunk));
@@ -115,8 +119,9 @@ export class Http2Link {
   #flush(): void {
     const { client, member } = this.#pair;
     if (this.#toMember.length > 0) this.#pair.send(member, joined(this.#toMember));
-    if (this.#toClient.length > 0) this.#pair.send(client, joined(this.#toClient));
     this.#toMember = [];
+    if (!this.#hasPreface) return;
+    if (this.#toClient.length > 0) this.#pair.send(client, joined(this.#toClient));
     this.#toClient = [];
     if (this.#isStopping) this.#pair.end();
   }
@@ -223,7 +228,8 @@ export class Http2Link {
       else this.#memberHeaders(block, stream);
     } else if (type === frameType.settings) {
       this.#fromClient.isTableLowered ||= lowersTable(frame);
-      this.#toClient.push(limited(frame));
+      if (this.#hasPreface) this.#toClient.push(limited(frame));
+      else this.#toClient.unshift(limited(frame));
     } else if (stream === undefined) {
       this.#toClient.push(wholeOf(frame));
     } else if (type === frameType.data) {
