@@ -1,0 +1,52 @@
+// `go test` and its prebuilt binaries: each test is one run of its package's binary.
+import { CannotList } from '../runner.js';
+import type { Runner, Test } from '../runner.js';
+import { buildBinaries, isGoTest } from './build.js';
+import type { TestBinary } from './build.js';
+import { parseFilter } from './filter.js';
+import { parseFlags } from './flags.js';
+import { parseOutput } from './output.js';
+import { isTestBinary, listBinary } from './prebuilt.js';
+import { resultOf, subtestsOf } from './result.js';
+
+export const goRunner: Runner = {
+  name: 'go test',
+  recognizes: (command, { cwd }) => isGoTest(command) || isTestBinary(command, cwd),
+  async list(command, bench) {
+    if (/(?:^|\s)--?exec=/.test(bench.env['GOFLAGS'] ?? '')) {
+      throw new CannotList('GOFLAGS has -exec, so another program starts the tests');
+    }
+    const binaries = isGoTest(command)
+      ? await buildBinaries(command, bench)
+      : [await listBinary(command, bench)];
+    return binaries.flatMap((binary) => testsOf(binary, bench.cwd));
+  },
+};
+
+function testsOf(binary: TestBinary, cwd: string): Test[] {
+  const { run, skip, kept } = parseFlags(binary.args);
+  const filter = parseFilter({ run, skip });
+  const idOf = (name: string): string => (binary.name === '' ? name : `${binary.name}.${name}`);
+
+  const testNamed = (name: string, group: string): Test => ({
+    id: idOf(name),
+    group,
+    start: () => ({
+      invocation: {
+        ...binary.start,
+        // Ours come first: the first argument that is no flag ends the flags.
+        words: [binary.path, '-test.v', `-test.run=${filter.patternFor(name)}`, ...kept],
+      },
+      read(exit) {
+        const output = parseOutput(exit.lines, name);
+        const result = resultOf(name, output, exit, { directory: binary.directory, cwd });
+        const subtests = subtestsOf(name, output).map((subtest) => testNamed(subtest, idOf(name)));
+        return subtests.length === 0 ? result : { ...result, subtests };
+      },
+    }),
+  });
+
+  return binary.tests
+    .filter(({ name }) => filter.selects(name))
+    .map(({ name, file }) => testNamed(name, [binary.name, file].filter(Boolean).join('/')));
+}

@@ -1,0 +1,314 @@
+// The adapter for `go test`, against the Go on PATH.
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { tellNotTested } from '@corral/kit/testing';
+import { describe, expect, it } from 'vitest';
+import { goRunner } from '../../src/runners/go/runner.js';
+import { CannotList } from '../../src/runners/runner.js';
+import type { Test, TestResult, Workbench } from '../../src/runners/runner.js';
+import { runAlone, workbenchIn } from './workbench.js';
+
+const version = spawnSync('go', ['version'], { encoding: 'utf8' });
+const hasGo = version.status === 0;
+if (!hasGo) tellNotTested('go is not installed: running Go tests one at a time is not tested');
+const hasSkip = hasGo && Number(/go1\.(\d+)/.exec(version.stdout)?.[1]) >= 20;
+if (hasGo && !hasSkip) tellNotTested('go is older than 1.20: -skip is not tested with it');
+const debianPath = '/usr/share/gocode';
+const hasTestify = existsSync(join(debianPath, 'src/github.com/stretchr/testify'));
+if (!hasTestify)
+  tellNotTested('golang-github-stretchr-testify-dev is not installed: its failures are not tested');
+
+const goMod = { 'go.mod': 'module example.com/m\n\ngo 1.19\n' };
+const source = (imports: string, body: string): string =>
+  `package p\nimport (${imports
+    .split(' ')
+    .map((name) => `"${name}"`)
+    .join('; ')})\n${body}`;
+const lineOf = (text: string, part: string): number =>
+  text.split('\n').findIndex((line) => line.includes(part)) + 1;
+const idsOf = (tests: readonly Test[] = []): string[] => tests.map(({ id }) => id);
+const list = (command: string, bench: Workbench): Promise<readonly Test[]> =>
+  goRunner.list(command.split(' '), bench);
+
+async function resultsOf(
+  tests: readonly Test[],
+  bench: Workbench,
+): Promise<Record<string, TestResult>> {
+  const results: Record<string, TestResult> = {};
+  for (const test of tests) {
+    results[test.id.replace('example.com/m.', '')] = (await runAlone(test, bench)).result;
+  }
+  return results;
+}
+
+const nested = source(
+  'fmt testing',
+  `func TestA(t *testing.T) {
+  for _, name := range []string{"b", "b", "bb", "with space", "x/y", "(a+|[\\"é\\"]$\\\\", ""} {
+    t.Run(name, func(t *testing.T) { fmt.Println("ran", t.Name()) })
+  }
+  t.Run("skipped", func(t *testing.T) { t.Skip() })
+  t.Run("deep", func(t *testing.T) {
+    t.Run("one", func(t *testing.T) { t.Parallel(); fmt.Println("ran", t.Name()) })
+    t.Run("two", func(t *testing.T) { fmt.Println("ran", t.Name()); t.Error("no") })
+  })
+}
+func TestAB(t *testing.T) {}`,
+);
+
+describe.skipIf(!hasGo)('go test', () => {
+  it('lists the tests of many packages without running any of their code', async () => {
+    const bench = workbenchIn({
+      ...goMod,
+      'a/store/a_test.go': source(
+        'fmt os testing',
+        `func TestMain(m *testing.M) { os.WriteFile("ran", nil, 0o644); os.Exit(m.Run()) }
+func TestÄ(t *testing.T) {}
+// func TestInComment(t *testing.T) {}
+func BenchmarkA(b *testing.B) {}
+func FuzzA(f *testing.F) { f.Add(1); f.Fuzz(func(*testing.T, int) {}) }
+func Example_silent() {}
+func Example() {
+  fmt.Println(1)
+  // Output: 1
+}`,
+      ),
+      'a/store/tagged_test.go': `//go:build other\n\n${source('testing', 'func TestTagged(t *testing.T) {}')}`,
+      'b/store/b_test.go': 'package p_test\nimport "testing"\nfunc TestB(t *testing.T) {}',
+      'none/none.go': 'package none',
+    });
+
+    const tests = await list('go test ./...', bench);
+
+    expect(tests.map(({ id, group }) => [id, group])).toEqual([
+      ['example.com/m/a/store.TestÄ', 'example.com/m/a/store/a_test.go'],
+      ['example.com/m/a/store.FuzzA', 'example.com/m/a/store/a_test.go'],
+      ['example.com/m/a/store.Example', 'example.com/m/a/store/a_test.go'],
+      ['example.com/m/b/store.TestB', 'example.com/m/b/store/b_test.go'],
+    ]);
+    expect(existsSync(join(bench.cwd, 'a/store/ran'))).toBe(false);
+    const results = Object.values(await resultsOf(tests, bench));
+    expect(results.map(({ status }) => status)).toEqual(Array(4).fill('passed'));
+    expect(existsSync(join(bench.cwd, 'a/store/ran'))).toBe(true);
+    const inside = await list('go test', {
+      ...bench,
+      compile: (step) => bench.compile({ ...step, cwd: 'b/store' }),
+    });
+    expect(idsOf(inside)).toEqual(['example.com/m/b/store.TestB']);
+  });
+
+  it('keeps the flags of the command and of GOFLAGS, and runs a test once', async () => {
+    const body = `var word = flag.String("word", "", "")
+func TestFlags(t *testing.T) { fmt.Println("got", *word, testing.Short(), flag.Args()) }
+func TestOther(t *testing.T) {}`;
+    const bench = workbenchIn(
+      { ...goMod, 'a_test.go': `//go:build e2e\n\n${source('flag fmt testing', body)}` },
+      { GOFLAGS: '-short' },
+    );
+    const flags =
+      '-tags e2e -json -count 3 -cpu 1,2 -coverprofile c.out . -run (?i)flags -args -word';
+
+    const tests = await goRunner.list(
+      ['go', 'test', ...flags.split(' '), "it's two", 'rest'],
+      bench,
+    );
+    const { exit, result } = await runAlone(tests[0]!, bench);
+
+    expect(idsOf(tests)).toEqual(['example.com/m.TestFlags']);
+    expect(exit.lines.filter((line) => line.startsWith('got'))).toEqual([
+      "got it's two true [rest]",
+    ]);
+    expect(result).toEqual({ status: 'passed' });
+  });
+
+  it('reveals the innermost subtests, and runs each alone', async () => {
+    const bench = workbenchIn({ ...goMod, 'a_test.go': nested });
+    const [parent] = await list('go test', bench);
+
+    const { exit, result } = await runAlone(parent!, bench);
+
+    expect(exit.lines).toContainEqual(expect.stringMatching(/^--- FAIL: TestA /));
+    const names = [
+      'b',
+      'b#01',
+      'bb',
+      'with_space',
+      'x/y',
+      '(a+|["é"]$\\',
+      '#00',
+      'deep/two',
+      'deep/one',
+    ];
+    expect(idsOf(result.subtests)).toEqual(names.map((name) => `example.com/m.TestA/${name}`));
+    for (const [i, subtest] of result.subtests!.entries()) {
+      const alone = await runAlone(subtest, bench);
+      expect(alone.exit.lines.filter((line) => line.startsWith('ran'))).toEqual([
+        `ran TestA/${names[i]}`,
+      ]);
+      expect(alone.result.status).toBe(names[i] === 'deep/two' ? 'failed' : 'passed');
+      expect(alone.result.subtests).toBeUndefined();
+    }
+  });
+
+  it('runs a prebuilt binary, with the parts of its filter that select subtests', async () => {
+    const bench = workbenchIn({ ...goMod, 'a_test.go': nested });
+    await bench.compile({ words: ['go', 'test', '-c', '-o', 'x.test'] });
+    const command = './x.test -test.run A$/bb|TestA$/deep/one|Nothing';
+
+    const tests = await list(command, bench);
+    const { result } = await runAlone(tests[0]!, bench);
+
+    expect(goRunner.recognizes(command.split(' '), bench)).toBe(true);
+    expect(idsOf(tests)).toEqual(['TestA']);
+    expect(idsOf(result.subtests)).toEqual(['TestA/bb', 'TestA/deep/one']);
+    await expect(list('./x.test -test.bench=.', bench)).rejects.toThrow(/with -bench/);
+    await expect(list('./x.test -unknown', bench)).rejects.toThrow(/not defined: -unknown/);
+  });
+
+  it.skipIf(!hasSkip)('keeps -skip and -C', async () => {
+    const bench = workbenchIn({ 'm/go.mod': goMod['go.mod'], 'm/a_test.go': nested });
+
+    const tests = await list('go test -C m -skip AB|A/^[^d]', bench);
+    const { result } = await runAlone(tests[0]!, bench);
+
+    expect(idsOf(tests)).toEqual(['example.com/m.TestA']);
+    expect(idsOf(result.subtests)).toEqual([
+      'example.com/m.TestA/deep/two',
+      'example.com/m.TestA/deep/one',
+    ]);
+  });
+
+  it('tells why and where a test failed', async () => {
+    const text = source(
+      'fmt log os testing time',
+      `func TestMain(m *testing.M) {
+  code := m.Run()
+  if _, err := os.Stat("leak"); err == nil { os.Remove("leak"); fmt.Println("found a leak"); code = 1 }
+  os.Exit(code)
+}
+func TestFatal(t *testing.T) {
+  t.Log("connecting")
+  fmt.Print("no newline")
+  t.Fatalf("put: %v", "first\\nsecond")
+}
+func TestPanic(t *testing.T) {
+  var m map[int]int
+  m[1] = 1
+}
+func TestElsewhere(t *testing.T) {
+  go func() { panic("in the background") }()
+  select {}
+}
+func TestHang(t *testing.T) {
+  t.Run("sub", func(t *testing.T) {
+    time.Sleep(time.Hour)
+  })
+}
+func TestExit(t *testing.T) { log.SetFlags(0); log.Fatal("giving up") }
+func TestLeak(t *testing.T) { os.WriteFile("leak", nil, 0o644) }
+func TestSkip(t *testing.T) { t.Skip("no etcd") }
+func Example() {
+  fmt.Println(1)
+  // Output: 2
+}`,
+    );
+    const bench = workbenchIn({ ...goMod, 'a_test.go': text });
+    const at = (part: string): object => ({ file: 'a_test.go', line: lineOf(text, part) });
+    const others = (await list('go test', bench)).filter(({ id }) => !id.endsWith('Hang'));
+
+    const results = await resultsOf(
+      [...others, ...(await list('go test -timeout 1s -run Hang', bench))],
+      bench,
+    );
+
+    expect(results['TestSkip']).toEqual({ status: 'skipped' });
+    expect(
+      Object.fromEntries(Object.entries(results).map(([id, { failure }]) => [id, failure])),
+    ).toEqual({
+      TestFatal: {
+        kind: 'assertion',
+        message: 'put: first\nsecond\nconnecting',
+        ...at('t.Fatalf'),
+      },
+      TestPanic: { kind: 'crash', message: 'panic: assignment to entry in nil map', ...at('m[1]') },
+      TestElsewhere: { kind: 'crash', message: 'panic: in the background', ...at('go func') },
+      TestHang: { kind: 'timeout', message: 'panic: test timed out after 1s', ...at('time.Sleep') },
+      TestExit: { kind: 'crash', message: 'giving up\nthe test binary exited with 1' },
+      TestLeak: {
+        kind: 'error',
+        message: 'found a leak\nthe test binary exited with 1',
+        phase: 'clean-up',
+      },
+      Example: { kind: 'assertion', message: 'got:\n1\nwant:\n2' },
+    });
+  });
+
+  it('tells a subtest that its parent did not reach from one that is gone', async () => {
+    const text = source(
+      'os testing',
+      `func TestA(t *testing.T) {
+  if os.Getenv("MODE") == "down" { t.Fatal("cannot connect") }
+  if os.Getenv("MODE") == "skip" { t.Skip() }
+  t.Run("b"+os.Getenv("MODE"), func(t *testing.T) {})
+}`,
+    );
+    const bench = workbenchIn({ ...goMod, 'p/a_test.go': text });
+    const [parent] = await list('go test ./p', bench);
+    const [subtest] = (await runAlone(parent!, bench)).result.subtests!;
+    const resultIf = async (MODE: string): Promise<TestResult> => {
+      const run = subtest!.start();
+      return run.read(await bench.exec({ ...run.invocation, env: { MODE } }));
+    };
+
+    expect(await resultIf('down')).toEqual({
+      status: 'failed',
+      failure: {
+        kind: 'assertion',
+        message: 'cannot connect',
+        file: 'p/a_test.go',
+        line: 4,
+        phase: 'set-up',
+      },
+    });
+    expect(await resultIf('skip')).toEqual({ status: 'skipped' });
+    expect(await resultIf('renamed')).toEqual({ status: 'not-run' });
+    expect(subtest!.start().read({ code: 137, lines: [] })).toEqual({ status: 'not-run' });
+  });
+
+  it.skipIf(!hasTestify)("takes testify's first failure, in GOPATH mode", async () => {
+    const text = source(
+      'errors testing github.com/stretchr/testify/assert',
+      `func TestA(t *testing.T) {
+  assert.NoError(t, errors.New("leader changed"), "put %d", 1)
+  t.Log("later")
+}`,
+    );
+    const bench = workbenchIn({ 'src/old/a_test.go': text });
+    const env = { GO111MODULE: 'off', GOPATH: `${bench.cwd}:${debianPath}` };
+
+    const tests = await list('go test old', {
+      ...bench,
+      compile: (step) => bench.compile({ ...step, env: { ...step.env, ...env } }),
+    });
+
+    expect((await resultsOf(tests, bench))['old.TestA']?.failure).toEqual({
+      kind: 'assertion',
+      message: 'Received unexpected error:\nleader changed\nput 1\nlater',
+      file: 'src/old/a_test.go',
+      line: 4,
+    });
+  });
+
+  it('gives a compile error as the reason why it cannot list', async () => {
+    const bench = workbenchIn({
+      ...goMod,
+      'a_test.go': source('testing', 'func TestA(t *testing.T) { missing() }'),
+    });
+
+    const listing = list('go test -json', bench);
+
+    await expect(listing).rejects.toThrow(CannotList);
+    await expect(listing).rejects.toThrow(/a_test.go:3:\d+: undefined: missing/);
+  });
+});

@@ -1,0 +1,44 @@
+// Which commands the adapter for `go test` takes, and how it reads their filters.
+import { expect, it } from 'vitest';
+import { parseFilter } from '../../src/runners/go/filter.js';
+import { goRunner } from '../../src/runners/go/runner.js';
+import { CannotList } from '../../src/runners/runner.js';
+import { workbenchIn } from './workbench.js';
+
+it.each([
+  ['go test', true],
+  ['/usr/local/go/bin/go test -race -count=1 ./...', true],
+  ['go -C dir test . -args -c', true],
+  ['go run .', false],
+  ['go test -c', false],
+  ['go test -bench=. ./...', false],
+  ['go test -fuzz Fuzz', false],
+  ['go test -exec sudo', false],
+  ['./py.test', false],
+  ['./missing.test', false],
+])('%s is recognized: %s', (command, expected) => {
+  const bench = workbenchIn({ 'py.test': '#!/usr/bin/python3\n' });
+
+  expect(goRunner.recognizes(command.split(' '), bench)).toBe(expected);
+});
+
+it.each([
+  ['', '', 'TestA TestB'],
+  ['A/x|B/y', '', 'TestA TestB'],
+  ['Test(A|C)/x', '', 'TestA'],
+  ['\\ATest[/B]\\z', '', 'TestB'],
+  ['', 'A', 'TestB'],
+  ['', 'A/x', 'TestA TestB'],
+])('-run %j with -skip %j selects %s', (run, skip, expected) => {
+  const filter = parseFilter({ run, skip });
+
+  expect(['TestA', 'TestB'].filter((name) => filter.selects(name)).join(' ')).toBe(expected);
+});
+
+it('keeps the levels of a filter that lie below a subtest', () => {
+  expect(parseFilter({ run: 'A/b/c|B/d/e', skip: '' }).patternFor('TestA/b')).toBe('^TestA$/^b$/c');
+});
+
+it.each(['[[:upper:]]', '\\pL', '('])('refuses the filter %s', (run) => {
+  expect(() => parseFilter({ run, skip: '' })).toThrow(CannotList);
+});
