@@ -1,0 +1,130 @@
+// Builds the test binaries with one call of the user's own `cargo test`.
+// A script stands in as the target's runner, and records how Cargo would start each binary. So a test gets the very
+// variables that Cargo sets, including those of build scripts and of `[env]` in its configuration.
+import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
+import { delimiter, dirname, join, relative } from 'node:path';
+import { CannotList } from '../runner.js';
+import type { Invocation, Workbench } from '../runner.js';
+import { requireSuccess } from '../toolchain.js';
+import type { Command } from './command.js';
+
+export type TestBinary = {
+  /** The package, and the target's main file in it: `store/tests/lock.rs`. */
+  readonly name: string;
+  readonly path: string;
+  readonly args: readonly string[];
+  /** The paths in panics are relative to it. */
+  readonly workspace: string;
+  readonly start: Omit<Invocation, 'words'>;
+};
+
+type Artifact = {
+  readonly executable?: string | null;
+  readonly manifest_path: string;
+  readonly profile: { readonly test: boolean };
+  readonly target: {
+    readonly name: string;
+    readonly kind: readonly string[];
+    readonly src_path: string;
+  };
+};
+
+const recordEnvironment = 'env -0 >"$CORRAL_CARGO_STARTS/before"; exec "$@"';
+// Cargo starts one binary after the other.
+const recordStart = [
+  'set -e; n=0',
+  'while [ -e "$CORRAL_CARGO_STARTS/$n.env" ]; do n=$((n + 1)); done',
+  'env -0 >"$CORRAL_CARGO_STARTS/$n.env"',
+  'printf "%s\\0" "$PWD" "$0" "$@" >"$CORRAL_CARGO_STARTS/$n.words"',
+].join('; ');
+const setByShell = ['_', 'SHLVL', 'OLDPWD'];
+
+export async function buildBinaries(command: Command, bench: Workbench): Promise<TestBinary[]> {
+  const starts = mkdtempSync(join(bench.scratch, 'cargo-'));
+  const stdoutFile = join(starts, 'messages');
+  const cargo = [
+    ...command.head,
+    '--message-format=json-render-diagnostics',
+    `--config=target."cfg(all())".runner=${JSON.stringify(['/bin/sh', '-c', recordStart])}`,
+    ...command.options,
+    // A runner of the user's would win over ours. It must not run the tests here.
+    ...['--', '--list', ...command.forHarness],
+  ];
+  const exit = await bench.compile({
+    words: ['/bin/sh', '-c', recordEnvironment, 'sh', ...cargo],
+    env: { CORRAL_CARGO_STARTS: starts },
+    stdoutFile,
+  });
+  const isProgress = (line: string): boolean => /^ +(?:Compiling|Download(?:ing|ed)) /.test(line);
+  requireSuccess('cargo test', { ...exit, lines: exit.lines.filter((line) => !isProgress(line)) });
+
+  const artifacts = readFileSync(stdoutFile, 'utf8')
+    .split('\n')
+    .filter((line) => line.startsWith('{"reason":"compiler-artifact"'))
+    .map((line) => JSON.parse(line) as Artifact);
+  const before = environmentIn(join(starts, 'before'));
+  const binaries: TestBinary[] = [];
+  for (let n = 0; existsSync(join(starts, `${n}.words`)); n += 1) {
+    binaries.push(readStart(join(starts, String(n)), artifacts, before));
+  }
+  if (binaries.length === 0 && artifacts.some(({ profile }) => profile.test)) {
+    throw new CannotList("Cargo's configuration has a runner, so another program starts the tests");
+  }
+  return binaries;
+}
+
+function readStart(
+  record: string,
+  artifacts: readonly Artifact[],
+  before: Map<string, string>,
+): TestBinary {
+  const [cwd = '', path = '', ...args] = wordsIn(`${record}.words`);
+  const after = environmentIn(`${record}.env`);
+  const artifact = artifacts.find(({ executable }) => executable === path);
+  if (artifact === undefined) throw new CannotList(`Cargo did not say which target ${path} is`);
+  const root = dirname(artifact.manifest_path);
+  const name = `${after.get('CARGO_PKG_NAME') ?? ''}/${relative(root, artifact.target.src_path)}`;
+  if (hasOwnHarness(artifact)) throw new CannotList(`${name} has a test harness of its own`);
+
+  const env: Record<string, string> = {};
+  const prepend: Record<string, string> = {};
+  for (const [variable, value] of after) {
+    const old = before.get(variable);
+    if (value === old || setByShell.includes(variable)) continue;
+    if (old && value.endsWith(delimiter + old)) prepend[variable] = value.slice(0, -old.length - 1);
+    else env[variable] = value;
+  }
+  return { name, path, args, workspace: workspaceOf(root), start: { cwd, env, prepend } };
+}
+
+/** Such a binary may ignore `--list`, and run all its tests. Cargo's messages do not tell. */
+function hasOwnHarness({ manifest_path, target }: Artifact): boolean {
+  const kind = target.kind.find((one) => ['bin', 'test', 'bench', 'example'].includes(one));
+  const isOfTarget = (table: string): boolean =>
+    kind === undefined
+      ? table.startsWith('[lib]')
+      : table.startsWith(`[[${kind}]]`) &&
+        /^\s*name\s*=\s*["'](.+?)["']/m.exec(table)?.[1] === target.name;
+  return readFileSync(manifest_path, 'utf8')
+    .split(/^\s*(?=\[)/m)
+    .some((table) => isOfTarget(table) && /^\s*harness\s*=\s*false/m.test(table));
+}
+
+/** The lock file is at the root of the workspace. */
+function workspaceOf(root: string): string {
+  for (let directory = root; directory !== dirname(directory); directory = dirname(directory)) {
+    if (existsSync(join(directory, 'Cargo.lock'))) return directory;
+  }
+  return root;
+}
+
+const wordsIn = (file: string): string[] => readFileSync(file, 'utf8').split('\0').slice(0, -1);
+
+function environmentIn(file: string): Map<string, string> {
+  return new Map(
+    wordsIn(file).map((entry) => [
+      entry.slice(0, entry.indexOf('=')),
+      entry.slice(entry.indexOf('=') + 1),
+    ]),
+  );
+}

@@ -1,0 +1,170 @@
+// The adapter for `cargo test`, against the Cargo on PATH.
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { tellNotTested } from '@corral/kit/testing';
+import { describe, expect, it } from 'vitest';
+import { cargoRunner } from '../../src/runners/cargo/runner.js';
+import { CannotList } from '../../src/runners/runner.js';
+import type { Test, TestResult, Workbench } from '../../src/runners/runner.js';
+import { runAlone, workbenchIn } from './workbench.js';
+
+const version = spawnSync('cargo', ['--version', '--verbose'], { encoding: 'utf8' });
+const hasCargo = version.status === 0;
+if (!hasCargo)
+  tellNotTested('cargo is not installed: running Rust tests one at a time is not tested');
+
+const manifest = (name: string, more = ''): string =>
+  `[package]\nname = "${name}"\nversion = "0.1.0"\nedition = "2021"\n${more}`;
+const list = (command: string, bench: Workbench): Promise<readonly Test[]> =>
+  cargoRunner.list(command.split(' '), bench);
+const idsOf = (tests: readonly Test[]): string[] => tests.map(({ id }) => id);
+
+it.each([
+  ['cargo test', true],
+  ['cargo +nightly --config a=1 t --release lock -- --nocapture', true],
+  ['cargo run -- test', false],
+  ['cargo nextest run', false],
+  ['cargo test --doc', false],
+  ['cargo test --no-run', false],
+  ['cargo test -- --list', false],
+])('%s is recognized: %s', (command, expected) => {
+  expect(cargoRunner.recognizes(command.split(' '), { cwd: '.', env: {} })).toBe(expected);
+});
+
+describe.skipIf(!hasCargo)('cargo test', () => {
+  it("lists what the command would run in a workspace, and runs a test with Cargo's variables", async () => {
+    const bench = workbenchIn(
+      {
+        'Cargo.toml': '[workspace]\nmembers = ["a", "b"]',
+        '.cargo/config.toml': '[env]\nFROM_CONFIG = "it\'s set"',
+        'a/Cargo.toml': manifest('a', '[features]\netcd = []'),
+        'a/src/lib.rs': `/// \`\`\`
+/// std::fs::write("ran", "").unwrap();
+/// \`\`\`
+pub fn f() {}
+mod tests {
+  #[test] fn lock() {
+    let var = |name| std::env::var(name).unwrap();
+    println!("got {} {} {} {}", var("CARGO_PKG_NAME"), var("FROM_CONFIG"), var("STAGE"), cfg!(feature = "etcd"));
+    std::fs::write("ran", "").unwrap();
+  }
+  #[test] fn lock_größe() {}
+  #[test] #[ignore] fn lock_slow() {}
+  #[test] fn other() {}
+}`,
+        'b/Cargo.toml': manifest('b'),
+        'b/tests/it.rs': '#[test] fn lock() { assert!(false) }',
+      },
+      { STAGE: 'build' },
+    );
+    const cargo = 'cargo test -q --workspace --features a/etcd --message-format short';
+
+    const tests = await list(`${cargo} lock -- --nocapture --test-threads 1`, bench);
+
+    expect(tests.map(({ id, group }) => [id, group])).toEqual([
+      ['a/src/lib.rs::tests::lock', 'a/src/lib.rs::tests'],
+      ['a/src/lib.rs::tests::lock_größe', 'a/src/lib.rs::tests'],
+      ['b/tests/it.rs::lock', 'b/tests/it.rs'],
+    ]);
+    expect(existsSync(join(bench.cwd, 'a/ran'))).toBe(false);
+    const { invocation } = tests[0]!.start();
+    const exit = await bench.exec({ ...invocation, env: { STAGE: 'run', ...invocation.env } });
+    expect(exit.lines).toContainEqual(expect.stringContaining("got a it's set run true"));
+    expect(exit.lines.at(-1)).toContain(' 1 passed;');
+    expect(existsSync(join(bench.cwd, 'a/ran'))).toBe(true);
+    expect((await runAlone(tests[2]!, bench)).result.failure).toEqual({
+      kind: 'assertion',
+      message: 'assertion failed: false',
+      file: 'b/tests/it.rs',
+      line: 1,
+    });
+
+    const ignored = await list(`${cargo} -- --ignored`, bench);
+    expect(idsOf(ignored)).toEqual(['a/src/lib.rs::tests::lock_slow']);
+    expect((await runAlone(ignored[0]!, bench)).result).toEqual({ status: 'passed' });
+    expect(idsOf(await list(`${cargo} --lib -- --skip lock`, bench))).toEqual([
+      'a/src/lib.rs::tests::other',
+    ]);
+  });
+
+  it('tells why and where a test failed, with and without backtraces', async () => {
+    const text = `fn put() -> Result<u8, String> { Err("leader changed".into()) }
+#[test] fn asserts() { println!("Error: logged"); assert!(put().is_ok(), "put: {}\\nsecond", 1); }
+#[test] fn unwraps() { put().unwrap(); }
+#[test] fn expects() { put().expect("put"); }
+#[test] fn returns() -> Result<(), String> { put()?; Ok(()) }
+#[test] fn indexes() { let none: Vec<u8> = vec![]; none[0]; }
+#[test] fn joins() {
+  std::thread::spawn(|| put().expect("in a thread"))
+    .join().unwrap();
+}
+#[test] fn exits() { std::process::exit(3) }
+#[test] #[should_panic] fn panics() { panic!("as expected") }
+#[test] #[should_panic] fn stays_calm() {}`;
+    const bench = workbenchIn({ 'Cargo.toml': manifest('a'), 'src/lib.rs': text });
+    const at = (line: number): object => ({ file: 'src/lib.rs', line });
+    const failed = (kind: string, message: unknown, place = {}): object => ({
+      status: 'failed',
+      failure: { kind, message, ...place },
+    });
+
+    for (const [args, RUST_BACKTRACE] of [
+      ['', '0'],
+      [' -- --nocapture', '1'],
+    ] as const) {
+      const results: Record<string, TestResult> = {};
+      for (const test of await list(`cargo test${args}`, bench)) {
+        const run = test.start();
+        const env = { ...run.invocation.env, RUST_BACKTRACE };
+        results[test.id.split('::')[1]!] = run.read(await bench.exec({ ...run.invocation, env }));
+      }
+
+      expect(results).toMatchObject({
+        asserts: failed('assertion', 'put: 1\nsecond', at(2)),
+        unwraps: failed(
+          'error',
+          'called `Result::unwrap()` on an `Err` value: "leader changed"',
+          at(3),
+        ),
+        expects: failed('error', 'put: "leader changed"', at(4)),
+        returns: failed('error', '"leader changed"'),
+        indexes: failed('crash', expect.stringMatching(/^index out of bounds.*0$/), at(6)),
+        joins: failed('error', 'in a thread: "leader changed"', at(8)),
+        exits: failed('crash', expect.stringMatching(/exited with 3$/)),
+        panics: { status: 'passed' },
+        stays_calm: failed('assertion', 'test did not panic as expected'),
+      });
+    }
+  });
+
+  it('gives a compile error as the reason why it cannot list', async () => {
+    const bench = workbenchIn({
+      'Cargo.toml': manifest('a'),
+      'src/lib.rs': 'fn f() { missing() }',
+    });
+
+    const listing = list('cargo test', bench);
+
+    await expect(listing).rejects.toThrow(CannotList);
+    await expect(listing).rejects.toThrow(/cannot find function `missing`[^]*src\/lib.rs:1/);
+  });
+
+  it("refuses a harness or a runner of the user's own, and runs no test", async () => {
+    const write = 'std::fs::write("ran", "").unwrap()';
+    const bench = workbenchIn({
+      'Cargo.toml': manifest('a', '[[test]]\nname = "own"\nharness = false'),
+      'src/lib.rs': `#[test] fn t() { ${write} }`,
+      'tests/own.rs': `fn main() { ${write} }`,
+    });
+    const host = /^host: (.+)/m.exec(version.stdout)![1]!;
+
+    await expect(list('cargo test', bench)).rejects.toThrow(
+      'a/tests/own.rs has a test harness of its own',
+    );
+    await expect(
+      list(`cargo test --lib --config target.${host}.runner="env"`, bench),
+    ).rejects.toThrow(/has a runner/);
+    expect(existsSync(join(bench.cwd, 'ran'))).toBe(false);
+  });
+});
