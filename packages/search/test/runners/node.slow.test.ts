@@ -1,0 +1,113 @@
+import { describe, expect, it } from 'vitest';
+import { nodeTest } from '../../src/runners/javascript/node-test.js';
+import { idsOf, note, notesOf, projectWith, resultsOf } from './javascript-project.js';
+import { runAlone } from './workbench.js';
+
+const command = ['node', '--test'];
+const suite = {
+  'test/[a].mjs': `import test, { after, before, describe, it } from 'node:test';
+    before(() => ${note('before file')});
+    after(async () => { await new Promise((done) => setImmediate(done)); ${note('after file')}; });
+    describe('lock', () => {
+      before(() => ${note('before lock')});
+      it('is taken', () => ${note('first')});
+      it('is taken', () => ${note('second')});
+      it('is taken (.*) "twice" ü', () => ${note('third')});
+      it('is skipped', { skip: true }, () => {});
+    });
+    describe('lease', () => {
+      before(() => ${note('before lease')});
+      it('is taken', () => ${note('lease')});
+    });
+    await new Promise((done) => setTimeout(done, 150));
+    test('comes late', async (t) => { await t.test('inner', () => ${note('inner')}); });`,
+  'b.test.js': `const timer = setInterval(() => {}, 1000);
+    const { test } = require('node:test');
+    test('leaves a handle', () => {});
+    test('closes it', () => clearInterval(timer));`,
+};
+
+describe('node --test', () => {
+  it.each([
+    ['node --test', true],
+    ['/usr/bin/node --import tsx --test a.js', true],
+    ['node a.test.js', false],
+    ['node a.js --test', false],
+  ])('recognizes %s: %s', (line, expected) => {
+    expect(nodeTest.recognizes(line.split(' '), { cwd: '/', env: {} })).toBe(expected);
+  });
+
+  it('lists without running, and runs exactly one test', async () => {
+    const bench = projectWith(suite);
+
+    const tests = await nodeTest.list([...command, '--watch'], bench);
+    expect(idsOf(tests)).toEqual([
+      'b.test.js > leaves a handle',
+      'b.test.js > closes it',
+      'test/[a].mjs > lock > is taken',
+      'test/[a].mjs > lock > is taken #2',
+      'test/[a].mjs > lock > is taken (.*) "twice" ü',
+      'test/[a].mjs > lease > is taken',
+      'test/[a].mjs > comes late',
+    ]);
+    expect(notesOf(bench)).toEqual([]);
+
+    for (const test of [tests[0]!, tests[3]!]) {
+      const { exit, result } = await runAlone(test, bench);
+      expect(result).toEqual({ status: 'passed' });
+      expect(exit.code).toBe(0);
+      expect(exit.lines.join('\n')).toMatch(/ pass 1\n/);
+    }
+    expect(notesOf(bench)).toEqual(['before file', 'before lock', 'second', 'after file']);
+    expect((await runAlone(tests[6]!, bench)).result).toEqual({ status: 'passed' });
+    expect(notesOf(bench)).toContain('inner');
+  });
+
+  it("applies the user's files and name patterns", async () => {
+    const bench = projectWith(suite);
+
+    const tests = await nodeTest.list(
+      [...command, '--test-name-pattern', 'closes', 'b.test.js'],
+      bench,
+    );
+
+    expect(idsOf(tests)).toEqual(['b.test.js > closes it']);
+    expect((await runAlone(tests[0]!, bench)).result.status).toBe('passed');
+  });
+
+  it('tells how a test failed', async () => {
+    const bench = projectWith({
+      'a.test.js': `const { describe, it, before, afterEach } = require('node:test');
+        it('asserts', (t) => t.test('inner', () => require('assert').ok(false, 'no lock')));
+        it('throws', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
+        it('hangs', { timeout: 5 }, (t) => new Promise(() => { const timer = setInterval(() => {}, 9); t.signal.onabort = () => clearInterval(timer); }));
+        it('crashes', (t, done) => { setImmediate(() => { throw new Error('boom'); }); });
+        it('dies', () => { process.kill(process.pid, 'SIGKILL'); });
+        it('crashes afterwards', () => { setTimeout(() => { throw new Error('later'); }, 20); });
+        it('skips', (t) => t.skip());
+        describe('a', () => { before(() => { throw new Error('early'); }); it('set-up', () => {}); });
+        describe('b', () => { afterEach(() => { throw new Error('late'); }); it('clean-up', () => {}); });
+        it('exits', () => process.exit(0));`,
+      'broken.test.js': `require('node:test');\nthrow new Error('broken');`,
+      'plain.test.js': `require('assert').ok(true);`,
+    });
+    const file = 'a.test.js';
+
+    expect(await resultsOf(nodeTest, command, bench)).toMatchObject({
+      asserts: { failure: { kind: 'assertion', message: 'no lock', file, line: 2 } },
+      throws: {
+        failure: { kind: 'error', message: 'put\ncaused by: all\ncaused by: refused', line: 3 },
+      },
+      hangs: { failure: { kind: 'timeout', file } },
+      crashes: { failure: { kind: 'crash', message: 'boom', line: 5 } },
+      dies: { status: 'failed', failure: { kind: 'crash' } },
+      'crashes afterwards': { failure: { kind: 'crash', message: 'later', line: 7 } },
+      skips: { status: 'skipped' },
+      'set-up': { failure: { message: 'early', line: 9, phase: 'set-up' } },
+      'clean-up': { status: 'failed', failure: { message: 'late', line: 10, phase: 'clean-up' } },
+      exits: { status: 'failed', failure: { kind: 'crash' } },
+      'broken.test.js': { failure: { message: 'broken', line: 2 } },
+      'plain.test.js': { status: 'passed' },
+    });
+  });
+});

@@ -1,0 +1,104 @@
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { behindPackageScript } from '../../src/runners/javascript/package-scripts.js';
+import { javascriptRunners } from '../../src/runners/javascript/runners.js';
+import { CannotList } from '../../src/runners/runner.js';
+import type { Workbench } from '../../src/runners/runner.js';
+import { idsOf, notesOf, projectWith } from './javascript-project.js';
+import { runAlone } from './workbench.js';
+
+const runner = behindPackageScript(javascriptRunners);
+const spec = `it('shows variables', () => {
+  const { A, B, npm_package_name, npm_lifecycle_event } = process.env;
+  throw new Error([A, B, npm_package_name, npm_lifecycle_event, global.preloaded].join());
+});
+it('is another', () => {});`;
+
+function packageWith(scripts: Record<string, string>, more: object = {}): Workbench {
+  return projectWith({
+    'package.json': JSON.stringify({ name: 'shop', scripts, ...more }),
+    'src/a.js': spec,
+    'preload.js': 'global.preloaded = true',
+  });
+}
+
+describe('a runner behind a package script', () => {
+  it.each([
+    ['npm test', true],
+    ['npm t', true],
+    ['npm -s run unit -- -g x', true],
+    ['yarn unit', true],
+    ['pnpm run test', true],
+    ['npx mocha', true],
+    ['npm exec -- mocha', true],
+    ['yarn mocha', true],
+    ['npx c8 -r lcov node --test', true],
+    ['npm run serve', false],
+    ['npm run missing', false],
+    ['npm install mocha', false],
+    ['npx eslint', false],
+    ['mocha', false],
+  ])('is recognized in %s: %s', (line, expected) => {
+    const bench = packageWith({
+      test: 'npm run unit',
+      unit: 'mocha',
+      serve: 'node a.js | tee log',
+    });
+
+    expect(runner.recognizes(line.split(' '), bench)).toBe(expected);
+  });
+
+  it('runs the steps before it once, and the runner without npm', async () => {
+    const bench = packageWith({
+      pretest: 'echo pre >> notes',
+      test: 'mkdir dist && cp src/a.js dist && A="a b" npm run unit --',
+      unit: `cross-env B='c' mocha dist/*.js`,
+      posttest: 'echo post >> notes',
+    });
+
+    const tests = await runner.list(['npm', 'test', '--', '-g', 'shows var'], bench);
+    expect(idsOf(tests)).toEqual(['dist/a.js > shows variables']);
+
+    expect(tests[0]!.start().invocation.words.slice(0, 2)).toEqual(['mocha', 'dist/a.js']);
+    expect((await runAlone(tests[0]!, bench)).result.failure?.message).toBe('a b,c,shop,unit,');
+    expect(notesOf(bench)).toEqual(['pre']);
+  });
+
+  it('expands the variables of an assignment in each run, and preloads what nyc would', async () => {
+    const test = 'A=${ETCD_ENDPOINTS%%,*} nyc --reporter text mocha src';
+    const bench = packageWith({ test }, { nyc: { require: ['./preload.js'] } });
+    const below = { ...bench, cwd: join(bench.cwd, 'src') };
+
+    const run = (await runner.list(['npm', 'test'], below))[0]!.start();
+    const env = { ...run.invocation.env, ETCD_ENDPOINTS: 'one,two' };
+    const { failure } = run.read(await bench.exec({ ...run.invocation, env }));
+
+    expect(failure).toMatchObject({ message: 'one,,shop,test,true', file: 'a.js', line: 3 });
+  });
+
+  it('runs the installed program of npx', async () => {
+    const tests = await runner.list(['npx', 'mocha', 'src', '-g', 'another'], packageWith({}));
+
+    expect(idsOf(tests)).toEqual(['src/a.js > is another']);
+  });
+
+  it.each([
+    ['mocha | tee log', 'the script "test" has a pipe'],
+    ['node server.js & mocha', 'a background job'],
+    ['mocha || true', 'an alternative'],
+    ['mocha && node --test', 'two test runners'],
+    ['. ./env.sh && mocha', 'changes its shell with ". ./env.sh"'],
+    ['mocha --host "$ETCD_HOST"', 'depend on $ETCD_HOST'],
+    ['npm run test', 'calls itself'],
+    ['npx --workspaces mocha', 'npx is called with --workspaces'],
+    ['ls missing && mocha', '"ls missing", which runs before the tests, exited with'],
+  ])('cannot be listed in %s', async (test, reason) => {
+    const bench = packageWith({ test });
+    expect(runner.recognizes(['npm', 'test'], bench)).toBe(true);
+
+    const listing = runner.list(['npm', 'test'], bench);
+
+    await expect(listing).rejects.toThrow(CannotList);
+    await expect(listing).rejects.toThrow(reason);
+  });
+});
