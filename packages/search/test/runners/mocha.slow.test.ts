@@ -53,7 +53,7 @@ describe('mocha', () => {
 
   it('applies filters and .only, which leave the ids as they are', async () => {
     const bench = projectWith({
-      'test/a.js': `it('a', () => {}); it.${'only'}('a', () => {}); it.${'only'}('b', () => {});`,
+      'test/a.js': `it('a', () => {}); specify.only('a', () => {}); specify.only('b', () => {});`,
     });
 
     const tests = await mocha.list([...command, '--grep', 'b', '--invert'], bench);

@@ -26,7 +26,12 @@ export type Failed = {
 export type Event =
   | Listed
   | Failed
-  | { readonly type: 'runner'; readonly major: number; readonly modes?: readonly string[] }
+  | {
+      readonly type: 'runner';
+      readonly major: number;
+      readonly modes?: readonly string[];
+      readonly reporters?: readonly string[];
+    }
   | { readonly type: 'running'; readonly phase?: TestFailure['phase'] }
   | { readonly type: 'passed' | 'skipped' | 'retried' | 'ended' };
 

@@ -1,6 +1,8 @@
 // The test runners of JavaScript.
 import type { Runner } from '../runner.js';
+import { jest } from './jest.js';
 import { mocha } from './mocha.js';
 import { nodeTest } from './node-test.js';
+import { vitest } from './vitest.js';
 
-export const javascriptRunners: readonly Runner[] = [mocha, nodeTest];
+export const javascriptRunners: readonly Runner[] = [mocha, nodeTest, vitest, jest];

@@ -1,0 +1,85 @@
+// jest with its default test runner, jest-circus. A file that fails to load is one unit.
+import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { CannotList } from '../runner.js';
+import type { Runner, Workbench } from '../runner.js';
+import { parseProgram, withFlags, withoutFlags } from './command-line.js';
+import { writePlugin } from './events.js';
+import { jestFilter, jestPlugin } from './jest-plugin.js';
+import { byFile, listedIn, listingFailed, runListing, testsOf } from './listing.js';
+
+const program = /^jest$/;
+/** Set here, whatever the user's flags and configuration say. jest takes a flag only once. */
+const switches = [
+  '--watch',
+  '--watchAll',
+  '--watch-all',
+  '--coverage',
+  '--collectCoverage',
+  '--forceExit',
+];
+// The hook that closes a connection may not run, and one test misses any coverage threshold.
+const fixed = ['--watch=false', '--watchAll=false', '--coverage=false', '--forceExit'];
+
+export const jest: Runner = {
+  name: 'jest',
+  recognizes: (command) => parseProgram(command, program) !== undefined,
+  async list(command, bench) {
+    const { start = [], args: given = [] } = parseProgram(command, program) ?? {};
+    const own = withFlags(withoutFlags(given, switches), fixed);
+    const { major, circus } = await configurationOf(
+      [...start, ...withFlags(own, ['--showConfig'])],
+      bench,
+    );
+    const plugin = writePlugin(bench, 'jest', jestPlugin(circus));
+    const args = withFlags(withoutFlags(own, [], ['--testRunner']), [`--testRunner=${plugin}`]);
+
+    // A broken file must not end the listing.
+    const ofListing = withFlags(withoutBail(args), ['--bail=0']);
+    const { events, exit } = await runListing([...start, ...ofListing], bench);
+    if (events.length === 0 && exit.code !== 0) throw listingFailed('jest', exit);
+
+    const filter = writePlugin(bench, 'jest-filter', jestFilter(major));
+    const ofRun = withFlags(withoutFlags(args, [], ['--shard', '--filter']), [
+      `--filter=${filter}`,
+    ]);
+    return testsOf(byFile(listedIn(events)), bench, { words: () => [...start, ...ofRun] });
+  },
+};
+
+/** Its number is optional. */
+function withoutBail(args: readonly string[]): readonly string[] {
+  const isNumber = (word: string, at: number): boolean =>
+    /^\d+$/.test(word) && /^(-b|--bail)$/.test(args[at - 1] ?? '');
+  return withoutFlags(
+    args.filter((word, at) => !isNumber(word, at)),
+    ['--bail', '-b'],
+  );
+}
+
+type ShownConfig = { version: string; configs: { testRunner: string }[] };
+
+async function configurationOf(
+  words: readonly string[],
+  bench: Workbench,
+): Promise<{ major: number; circus: string }> {
+  const stdoutFile = join(bench.scratch, `jest-config-${randomUUID()}.json`);
+  const exit = await bench.exec({ words, stdoutFile });
+  let shown;
+  try {
+    // A configuration file may have printed something before it.
+    const text = readFileSync(stdoutFile, 'utf8');
+    shown = JSON.parse(text.slice(text.search(/^\{\n\s+"configs"/m))) as ShownConfig;
+  } catch {
+    throw listingFailed('jest', exit);
+  }
+  const other = shown.configs.find(({ testRunner }) => !testRunner.includes('jest-circus'));
+  const circus = shown.configs[0]?.testRunner;
+  if (other !== undefined || circus === undefined) {
+    throw new CannotList(
+      `jest's testRunner is ${other?.testRunner}, and only jest-circus is supported`,
+    );
+  }
+  return { major: Number.parseInt(shown.version, 10), circus };
+}

@@ -1,0 +1,82 @@
+import { describe, expect, it } from 'vitest';
+import { jest } from '../../src/runners/javascript/jest.js';
+import { idsOf, note, notesOf, projectWith, resultsOf } from './javascript-project.js';
+import { runAlone } from './workbench.js';
+
+const command = ['node_modules/.bin/jest'];
+const config = (more: object = {}): string =>
+  JSON.stringify({ transform: {}, cacheDirectory: '<rootDir>/.cache', ...more });
+
+describe('jest', () => {
+  it('lists what the command would run, and runs exactly one test', async () => {
+    const bench = projectWith({
+      'jest.config.json': config({
+        setupFilesAfterEnv: ['./set-up.js'],
+        coverageThreshold: { global: { lines: 100 } },
+      }),
+      'set-up.js': `beforeAll(() => ${note('set-up')});`,
+      'a.test.js': `setInterval(() => {}, 1000);
+        describe('lock', () => {
+          it('is taken', () => ${note('first')});
+          it('is taken', () => ${note('second')});
+          it('is taken (.*) "twice" ü', () => ${note('third')});
+          it('is free', () => {});
+          it.todo('is taken later');
+        });
+        describe('lease', () => {
+          beforeAll(() => ${note('before lease')});
+          it.concurrent('is taken', async () => ${note('lease')});
+        });`,
+      'b.test.js': `${note('loaded b')}; describe('lock', () => { it('is taken', () => {}); });`,
+      'c.test.js': `it('is taken', () => {});`,
+    });
+    const flags = ['--watchAll', '--coverage', '-i', '-t', 'taken', 'a.test', 'b.test'];
+
+    const tests = await jest.list([...command, ...flags], bench);
+    expect(idsOf(tests)).toEqual([
+      'a.test.js > lock > is taken',
+      'a.test.js > lock > is taken #2',
+      'a.test.js > lock > is taken (.*) "twice" ü',
+      'a.test.js > lease > is taken',
+      'b.test.js > lock > is taken',
+    ]);
+    expect(notesOf(bench)).toEqual(['loaded b']);
+
+    const { exit, result } = await runAlone(tests[1]!, bench);
+    expect(result).toEqual({ status: 'passed' });
+    expect(exit.code).toBe(0);
+    expect(exit.lines.join('\n')).toContain('1 passed');
+    expect(notesOf(bench)).toEqual(['loaded b', 'set-up', 'second']);
+  });
+
+  it('tells how a test failed', async () => {
+    const bench = projectWith({
+      'jest.config.json': config(),
+      'a.test.js': `
+        it('asserts', () => expect(1).toBe(2));
+        it('throws', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
+        it('hangs', () => new Promise(() => {}), 5);
+        it('crashes', (done) => { setTimeout(() => { throw new Error('boom'); }); });
+        it('exits', () => process.exit(3));
+        describe('a', () => { beforeAll(() => { throw new Error('early'); }); it('set-up', () => {}); });
+        describe('b', () => { afterAll(() => { throw new Error('late'); }); it('clean-up', () => {}); });`,
+      'b.test.js': `jest.retryTimes(1); let tries = 0; it('retries', () => expect(++tries).toBe(2));`,
+      'broken.test.js': `\nthrow new Error('broken');`,
+    });
+    const file = 'a.test.js';
+
+    expect(await resultsOf(jest, [...command, '--bail', '1', '-i'], bench)).toMatchObject({
+      asserts: { failure: { kind: 'assertion', file, line: 2 } },
+      throws: {
+        failure: { kind: 'error', message: 'put\ncaused by: all\ncaused by: refused', line: 3 },
+      },
+      hangs: { failure: { kind: 'timeout', file } },
+      crashes: { failure: { kind: 'crash', message: 'boom', line: 5 } },
+      exits: { status: 'failed', failure: { kind: 'crash' } },
+      'set-up': { failure: { message: 'early', line: 7, phase: 'set-up' } },
+      'clean-up': { status: 'failed', failure: { message: 'late', line: 8, phase: 'clean-up' } },
+      retries: { status: 'passed', isRetried: true },
+      'broken.test.js': { failure: { message: 'broken', line: 2 } },
+    });
+  });
+});

@@ -1,0 +1,117 @@
+import { describe, expect, it } from 'vitest';
+import { vitest } from '../../src/runners/javascript/vitest.js';
+import { idsOf, note, notesOf, projectWith, resultsOf } from './javascript-project.js';
+import { runAlone } from './workbench.js';
+
+const command = ['node_modules/.bin/vitest'];
+const config = (test: object): string =>
+  `export default ${JSON.stringify({ cacheDir: '.cache', test: { globals: true, ...test } })}`;
+
+describe('vitest', () => {
+  it.each([
+    ['vitest', true],
+    ['node node_modules/vitest/vitest.mjs run', true],
+    ['vitest bench', false],
+  ])('recognizes %s: %s', (line, expected) => {
+    expect(vitest.recognizes(line.split(' '), { cwd: '/', env: {} })).toBe(expected);
+  });
+
+  it('lists what the command would run, and runs exactly one test', async () => {
+    const bench = projectWith({
+      'vitest.config.mjs': config({
+        watch: true,
+        coverage: { enabled: true, thresholds: { lines: 100 } },
+        reporters: ['tap-flat'],
+        setupFiles: ['./set-up.js'],
+      }),
+      'set-up.js': `beforeAll(() => ${note('set-up')});`,
+      'a.test.js': `setInterval(() => {}, 1000);
+        describe('lock', () => {
+          it.each([1, 2])('is taken', (n) => n === 1 ? ${note('first')} : ${note('second')});
+          it('is taken (.*) "twice" ü', () => ${note('third')});
+          it('is free', () => {});
+          it('is taken later');
+        });
+        describe('lease', () => {
+          beforeAll(() => ${note('before lease')});
+          it('is taken', () => ${note('lease')});
+        });`,
+      'aa.test.js': `${note('loaded')}; describe('lock', () => { it('is taken', () => {}); });`,
+      'c.test.js': `it('is taken', () => {});`,
+    });
+
+    const tests = await vitest.list(
+      [...command, 'watch', '--coverage', '-t', 'taken', 'a.test'],
+      bench,
+    );
+    expect(idsOf(tests)).toEqual([
+      'a.test.js > lock > is taken',
+      'a.test.js > lock > is taken #2',
+      'a.test.js > lock > is taken (.*) "twice" ü',
+      'a.test.js > lease > is taken',
+      'aa.test.js > lock > is taken',
+    ]);
+    expect(notesOf(bench)).toEqual(['loaded']);
+
+    const { exit, result } = await runAlone(tests[1]!, bench);
+    expect(result).toEqual({ status: 'passed' });
+    expect(exit.code).toBe(0);
+    expect(exit.lines.join('\n')).toMatch(/ok 1 - .* # SKIP\nok 2 - .* is taken # time/);
+    expect(notesOf(bench)).toEqual(['loaded', 'set-up', 'second']);
+  });
+
+  it('keeps projects apart', async () => {
+    const project = (name: string): object => ({
+      test: { name, globals: true, env: { NAME: name } },
+    });
+    const bench = projectWith({
+      'vitest.config.mjs': config({ projects: [project('v2'), project('v3')] }),
+      'a.test.js': `it('puts', () => { throw new Error(process.env.NAME); });`,
+    });
+
+    const tests = await vitest.list(command, bench);
+
+    expect(idsOf(tests)).toEqual(['[v2] a.test.js > puts', '[v3] a.test.js > puts']);
+    const { exit, result } = await runAlone(tests[1]!, bench);
+    expect(result.failure?.message).toBe('v3');
+    expect(exit.lines.join('\n')).toMatch(/Tests +1 failed \(1\)/);
+  });
+
+  it('tells how a test failed', async () => {
+    const bench = projectWith({
+      'vitest.config.mjs': config({}),
+      'a.test.ts': `type Gone = {\n}; let tries: number = 0;
+        it('asserts', () => expect(1).toBe(2));
+        it('throws', () => { throw new Error('put', { cause: new AggregateError([new Error('refused')], 'all') }); });
+        it('hangs', () => new Promise(() => {}), 5);
+        it('crashes', () => new Promise((done) => setTimeout(() => { setTimeout(done); throw new Error('boom'); })));
+        it('dies', () => { process.kill(process.pid, 'SIGKILL'); });
+        it('retries', { 'retry': 2 }, () => expect(++tries).toBe(2));
+        describe('a', () => { beforeAll(() => { throw new Error('early'); }); it('set-up', () => {}); });
+        describe('b', () => { afterEach(() => { throw new Error('late'); }); it('clean-up', () => {}); });`,
+      'broken.test.js': `\nthrow new Error('broken');`,
+    });
+    const file = 'a.test.ts';
+
+    const results = await resultsOf(vitest, [...command, 'run'], bench);
+
+    expect(results['asserts']?.failure).toEqual({
+      kind: 'assertion',
+      message: 'expected 1 to be 2 // Object.is equality',
+      file,
+      line: 3,
+    });
+    expect(results).toMatchObject({
+      throws: {
+        failure: { kind: 'error', message: 'put\ncaused by: all\ncaused by: refused', line: 4 },
+      },
+      hangs: { failure: { kind: 'timeout', file } },
+      crashes: { failure: { kind: 'crash', message: 'boom', line: 6 } },
+      dies: { status: 'failed', failure: { kind: 'crash' } },
+      retries: { status: 'passed', isRetried: true },
+      'set-up': { failure: { message: 'early', line: 9, phase: 'set-up' } },
+      'clean-up': { status: 'failed', failure: { message: 'late', line: 10, phase: 'clean-up' } },
+      'broken.test.js': { failure: { message: 'broken', line: 2 } },
+    });
+  });
+});
