@@ -1,0 +1,190 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { CannotList } from '../../src/runners/runner.js';
+import { debianPython, hasModules, idsOf, lineOf, listOf, resultsOf } from './python.js';
+import { runAlone, workbenchIn } from './workbench.js';
+
+/** CORRAL_TEST_PYTHON names an interpreter with another version of pytest. */
+const python = process.env['CORRAL_TEST_PYTHON'] ?? debianPython;
+const pytest = [python, '-m', 'pytest'];
+/** Loading every installed plugin would take most of the time. */
+const env = { PYTEST_DISABLE_PLUGIN_AUTOLOAD: '1' };
+const project = {
+  'pytest.ini': '[pytest]\naddopts = -m "not slow"\nmarkers = slow',
+  'tests/test_a.py': `
+import pytest
+def test_one(): assert False
+@pytest.mark.slow
+def test_slow(): pass
+class TestB:
+    def test_two(self): pass
+`,
+  'tests/test_b.py': 'print("imported b")\ndef test_three(): pass',
+};
+
+describe.runIf(hasModules(python, ['pytest'], 'The pytest adapter'))('pytest', () => {
+  it.each([
+    [[], ['a.py::test_one', 'a.py::TestB::test_two', 'b.py::test_three']],
+    [['-m', 'slow'], ['a.py::test_slow']],
+    [
+      ['-k', 'not one', '--', 'tests/test_b.py::test_three', 'tests/test_a.py'],
+      ['b.py::test_three', 'a.py::TestB::test_two'],
+    ],
+  ])('lists what %j selects', async (args, ids) => {
+    const listed = await idsOf([...pytest, ...args], workbenchIn(project, env));
+    expect(listed).toEqual(ids.map((id) => `tests/test_${id}`));
+  });
+
+  it('collects one file for one test, keeps the usual output, and leaves --lf alone', async () => {
+    const bench = workbenchIn(project, env);
+    const tests = await listOf([...pytest, '-s', 'tests'], bench);
+    expect(tests.map(({ group }) => group)).toEqual([
+      'tests/test_a.py',
+      'tests/test_a.py::TestB',
+      'tests/test_b.py',
+    ]);
+    const output = (await runAlone(tests[0]!, bench)).exit.lines.join('\n');
+    expect(output).toMatch(/^FAILED tests\/test_a\.py::test_one/m);
+    expect(output).not.toContain('imported b');
+    expect(existsSync(join(bench.cwd, '.pytest_cache/v/cache/lastfailed'))).toBe(false);
+  });
+
+  it('selects exactly one set of parameters', async () => {
+    const source = `
+import os, pytest
+@pytest.mark.parametrize("text", ["a b", "a b]::[c", "größe", os.getcwd() + "/data"])
+def test(text): raise ValueError(os.path.basename(text))
+`;
+    const bench = workbenchIn({ 'in [1]/test_x.py': source }, env);
+    const results = await resultsOf(pytest, bench, 'in [1]/test_x.py::');
+    expect(Object.entries(results).map(([id, { failure }]) => [id, failure?.message])).toEqual([
+      ['test[a b]', 'ValueError: a b'],
+      ['test[a b]::[c]', 'ValueError: a b]::[c'],
+      [String.raw`test[gr\xf6\xdfe]`, 'ValueError: größe'],
+      ['test[./data]', 'ValueError: data'],
+    ]);
+  });
+
+  it('tells how, where and in which phase a test failed', async () => {
+    const source = `
+import os, pytest, sys, unittest, library
+@pytest.fixture
+def after():
+    yield
+    library.call() # after
+def test_passes(): assert "plugin-" not in repr([sys.path, os.environ.get("PYTHONPATH")])
+def test_asserts(after): assert 1 == 2 # asserts
+def test_raises(): library.call() # raises
+def test_before(before): pass
+def test_after(after): pass
+def test_dies(): os.abort()
+@pytest.mark.skip
+def test_skips(): pass
+@pytest.mark.xfail
+def test_expected(): assert False
+class TestOld(unittest.TestCase):
+    def setUp(self): library.call() # setUp
+    def test(self): pass
+`;
+    const files = {
+      'test_x.py': source,
+      'conftest.py': 'import pytest, library\n@pytest.fixture\ndef before(): library.call()',
+      'library.py': `
+def call():
+    try: raise OSError("refused")
+    except OSError: raise ValueError("no lock")
+`,
+    };
+    const at = (mark: string): object => ({ file: 'test_x.py', line: lineOf(source, mark) });
+    const error = { kind: 'error', message: 'ValueError: no lock\ncaused by OSError: refused' };
+    const failed = (failure: object): object => ({ status: 'failed', failure });
+    expect(await resultsOf(pytest, workbenchIn(files, env), 'test_x.py::')).toEqual({
+      test_passes: { status: 'passed' },
+      test_asserts: failed({
+        kind: 'assertion',
+        message: 'AssertionError: assert 1 == 2',
+        ...at('asserts'),
+      }),
+      test_raises: failed({ ...error, ...at('raises') }),
+      test_before: failed({ ...error, file: 'conftest.py', line: 3, phase: 'set-up' }),
+      test_after: failed({ ...error, ...at('after'), phase: 'clean-up' }),
+      test_dies: failed({ kind: 'crash', message: 'Fatal Python error: Aborted' }),
+      test_skips: { status: 'skipped' },
+      test_expected: { status: 'skipped' },
+      'TestOld::test': failed({ ...error, ...at('setUp'), phase: 'set-up' }),
+    });
+  });
+
+  it('names the tests of an installed package from the package on', async () => {
+    const files = {
+      'lib/site-packages/pkg/__init__.py': '',
+      'lib/site-packages/pkg/test_x.py': 'def test(): pass',
+    };
+    const bench = workbenchIn(files, { ...env, PYTHONPATH: 'lib/site-packages' });
+    expect(await resultsOf([...pytest, '--pyargs', 'pkg'], bench)).toEqual({
+      'pkg/test_x.py::test': { status: 'passed' },
+    });
+  });
+
+  it.each([
+    [[...pytest, 'test_broken.py'], /No module named 'absent'/],
+    [[...pytest, 'tests', '-k', 'nothing'], /found no tests/],
+    [[...pytest, 'tests', '--collect-only'], /runs no tests/],
+    [[python, '-I', '-m', 'pytest'], /ignores PYTHONPATH/],
+  ])('says why it cannot list %j', async (command, reason) => {
+    const bench = workbenchIn({ ...project, 'test_broken.py': 'import absent' }, env);
+    const listing = listOf(command, bench);
+    await expect(listing).rejects.toThrow(CannotList);
+    await expect(listing).rejects.toThrow(reason);
+  });
+});
+
+const plugins = ['xdist', 'pytest_cov', 'pytest_rerunfailures', 'pytest_timeout', 'flaky'];
+
+describe.runIf(hasModules(python, plugins, 'pytest with plugins'))('pytest with plugins', () => {
+  const secondTime = `
+import flaky, pytest
+attempts = []
+@DECORATOR
+def test():
+    attempts.append(1)
+    assert len(attempts) == 2
+`;
+
+  it.each([
+    ['pytest_rerunfailures', 'pytest.mark.flaky(reruns=1)'],
+    ['flaky.flaky_pytest_plugin', 'flaky.flaky'],
+  ])('reports a retry by %s', async (plugin, decorator) => {
+    const bench = workbenchIn({ 'test_x.py': secondTime.replace('DECORATOR', decorator) }, env);
+    expect(await resultsOf([...pytest, '-p', 'xdist.plugin', '-p', plugin], bench)).toEqual({
+      'test_x.py::test': { status: 'passed', isRetried: true },
+    });
+  });
+
+  it('runs one test without workers and without coverage', async () => {
+    const bench = workbenchIn({
+      'pytest.ini': '[pytest]\naddopts = -n 2 --cov=. --cov-fail-under=100 -p no:flaky',
+      'test_x.py': `
+import os
+def test(): assert "PYTEST_XDIST_WORKER" not in os.environ
+def unused():
+    pass
+`,
+    });
+    const [test] = await listOf(pytest, bench);
+    const { exit, result } = await runAlone(test!, bench);
+    expect([exit.code, result]).toEqual([0, { status: 'passed' }]);
+    expect(readdirSync(bench.cwd)).not.toContain('.coverage');
+  });
+
+  it.each(['signal', 'thread'])('reports a timeout by the %s method', async (method) => {
+    const source = 'import threading\ndef test(): threading.Event().wait()';
+    const command = [...pytest, '-p', 'pytest_timeout', '-o', 'timeout_func_only=true'];
+    const limit = ['--timeout=0.1', `--timeout-method=${method}`];
+    const bench = workbenchIn({ 'test_x.py': source }, env);
+    expect(await resultsOf([...command, ...limit], bench)).toMatchObject({
+      'test_x.py::test': { status: 'failed', failure: { kind: 'timeout' } },
+    });
+  });
+});

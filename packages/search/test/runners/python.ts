@@ -1,0 +1,48 @@
+// What the tests of the Python runners share.
+import { spawnSync } from 'node:child_process';
+import { tellNotTested } from '@corral/kit/testing';
+import { pythonRunners } from '../../src/runners/python/runners.js';
+import type { Test, TestResult, Workbench } from '../../src/runners/runner.js';
+import { runAlone } from './workbench.js';
+
+export const debianPython = '/usr/bin/python3';
+
+/** Prints what is not tested where the interpreter lacks one of the modules. */
+export function hasModules(python: string, modules: readonly string[], subject: string): boolean {
+  const probe =
+    'import importlib.util as u, sys; sys.exit(not all(map(u.find_spec, sys.argv[1:])))';
+  if (spawnSync(python, ['-c', probe, ...modules]).status === 0) return true;
+  tellNotTested(`${subject} is not tested: it needs ${python} with ${modules.join(', ')}`);
+  return false;
+}
+
+export async function listOf(
+  command: readonly string[],
+  bench: Workbench,
+): Promise<readonly Test[]> {
+  const runner = pythonRunners.find((one) => one.recognizes(command, bench));
+  if (runner === undefined) throw new Error(`no runner recognizes ${command.join(' ')}`);
+  return await runner.list(command, bench);
+}
+
+export async function idsOf(command: readonly string[], bench: Workbench): Promise<string[]> {
+  return (await listOf(command, bench)).map(({ id }) => id);
+}
+
+/** Runs each test alone. The keys are the ids without `prefix`. */
+export async function resultsOf(
+  command: readonly string[],
+  bench: Workbench,
+  prefix = '',
+): Promise<Record<string, TestResult>> {
+  const results: Record<string, TestResult> = {};
+  for (const test of await listOf(command, bench)) {
+    results[test.id.replace(prefix, '')] = (await runAlone(test, bench)).result;
+  }
+  return results;
+}
+
+/** The number of the line that ends with the comment `# mark`. */
+export function lineOf(source: string, mark: string): number {
+  return source.split('\n').findIndex((line) => line.endsWith(`# ${mark}`)) + 1;
+}
