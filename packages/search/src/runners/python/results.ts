@@ -45,7 +45,7 @@ function withRelativeFile(failure: TestFailure, cwd: string): TestFailure {
 /** The process ended in the middle of the test. */
 function suddenEnd(events: readonly Event[], { code, lines }: Exit): TestFailure {
   const phase = events.findLast((one) => one.event === 'phase')?.phase ?? 'set-up';
-  const where = phase === 'body' ? {} : { phase };
+  const where: Pick<TestFailure, 'phase'> = phase === 'body' ? {} : { phase };
   // The thread method of pytest-timeout prints this line and exits.
   if (lines.some((line) => /\++ Timeout \++$/.test(line))) {
     return { kind: 'timeout', message: 'Timeout from pytest-timeout', ...where };
