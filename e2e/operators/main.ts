@@ -9,8 +9,8 @@ const usage = `npm run trial:operators -- [NAME...]
 Runs \`corral try --kubernetes\` with controllers that have a mistake, and with the same ones mended.
 NAME is one of ${operators.map(({ name }) => name).join(', ')}; without any, all of them.
 
-Exit codes: 0 at most one mistake was not found, or none of those that were named; 1 more were not, a mended
-controller was reported, a trial broke off, or kube-apiserver is missing; 2 usage.
+Exit codes: 0 at most one mistake was not found, or none of those that were named; 1 more were not, a fixed
+controller did not pass, a trial broke off, or kube-apiserver is missing; 2 usage.
 `;
 const missing =
   'kube-apiserver is neither in KUBEBUILDER_ASSETS nor on PATH. `setup-envtest use -p env` gets it, ' +

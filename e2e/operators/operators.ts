@@ -3,16 +3,45 @@
 import type { Program } from '../programs/programs.js';
 
 export const operators: readonly Program[] = [
-  { name: 'runners', mistake: 'creates a second pod when it does not know of the first' },
-  { name: 'reloader', mistake: 'writes what it has read before, without its resourceVersion' },
-  { name: 'ports', mistake: 'asks its cache which ports it has given away' },
-  { name: 'databases', mistake: 'keeps its finalizer when what it wants to delete is gone' },
-  { name: 'websites', mistake: 'leaves a conflict of the status to an event that it filters out' },
+  {
+    name: 'runners',
+    mistake: 'creates a second pod when it does not know of the first',
+    exposedBy: ['answer-lost', 'refused', 'restarted'],
+  },
+  {
+    name: 'reloader',
+    mistake: 'writes what it has read before, without its resourceVersion',
+    exposedBy: ['overtaken', 'throttled'],
+  },
+  {
+    name: 'ports',
+    mistake: 'asks its cache which ports it has given away',
+    exposedBy: ['stale-cache', 'watch-ended', 'watch-expired', 'throttled', 'restarted'],
+  },
+  {
+    name: 'databases',
+    mistake: 'keeps its finalizer when what it wants to delete is gone',
+    exposedBy: ['answer-lost', 'refused', 'conflict', 'restarted'],
+  },
+  {
+    name: 'websites',
+    mistake: 'leaves a conflict of the status to an event that it filters out',
+    exposedBy: ['conflict'],
+  },
   {
     name: 'accounts',
     mistake: 'cleans up only after deletions that it has seen',
+    exposedBy: ['killed-before', 'killed-after'],
     kill: 'accounts.js',
   },
-  { name: 'addresses', mistake: 'overlooks a deletion that only a new list shows' },
-  { name: 'copies', mistake: 'watches again after an error, but not after a clean end' },
+  {
+    name: 'addresses',
+    mistake: 'overlooks a deletion that only a new list shows',
+    exposedBy: ['watch-expired'],
+  },
+  {
+    name: 'copies',
+    mistake: 'watches again after an error, but not after a clean end',
+    exposedBy: ['watch-ended', 'watch-expired'],
+  },
 ];

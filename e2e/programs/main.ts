@@ -8,8 +8,8 @@ const usage = `npm run trial:programs -- [PROGRAM...]
 Runs \`corral try\` with programs that have a mistake, and with the same ones mended.
 PROGRAM is one of ${programs.map(({ name }) => name).join(', ')}; without any, all of them.
 
-Exit codes: 0 at most one mistake was not found, 2 usage, 9 more were not, a mended program was reported, or a
-trial broke off.
+Exit codes: 0 every bug was found by a fault that exposes it, and every fixed program survived; 9 a bug was missed,
+a fixed program did not pass, a trial broke off, or nothing was tried; 2 usage.
 `;
 
 process.exitCode = await runSeries({
@@ -18,6 +18,6 @@ process.exitCode = await runSeries({
   placeholder: 'PROGRAM',
   programs,
   flags: [],
-  missedMax: { ofAll: 1, ofNamed: 1 },
+  missedMax: { ofAll: 0, ofNamed: 0 },
   failureCode: 9,
 });

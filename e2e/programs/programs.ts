@@ -5,115 +5,143 @@ export type Program = {
   /** Its folder. */
   readonly name: string;
   readonly mistake: string;
+  /** The fault kinds that expose this mistake. A finding of another kind does not count. */
+  readonly exposedBy: readonly string[];
   /** A word in the command lines of its own processes, which may die. */
   readonly kill?: string;
 };
 
 const github = 'https://github.com';
 
+/** They last long enough for a short lease to expire, or for another client to act between two requests. */
+const outages = ['leader-killed', 'no-leader', 'unavailable'];
+const brokenWatches = ['watch-ended', 'watch-compacted', 'leader-killed'];
+const delayedWrites = ['overtaken', ...outages];
+const kills = ['killed-before', 'killed-after'];
+
 export const programs: readonly (Program & { readonly thread: string })[] = [
   {
     name: 'invoices',
     mistake: 'takes what its first attempt did for the work of another',
+    exposedBy: ['answer-lost', 'leader-killed'],
     thread: `${github}/etcd-io/etcd/issues/8998`,
   },
   {
     name: 'seats',
     mistake: 'writes under a lock that it no longer holds',
+    exposedBy: ['lease-expired'],
     thread: `${github}/etcd-io/etcd/issues/10811`,
   },
   {
     name: 'leader',
     mistake: 'leads on after its session has ended',
+    exposedBy: ['lease-expired', 'renewal-lost', ...outages],
     thread: `${github}/IBM/etcd-java/issues/49`,
   },
   {
     name: 'registration',
     mistake: 'never registers again after its lease is gone',
+    exposedBy: ['lease-expired', 'renewal-lost', ...outages],
     thread: `${github}/moleculerjs/moleculer/pull/918`,
   },
   {
     name: 'presence',
     mistake: 'renews its lease no more after one error',
+    exposedBy: ['renewal-lost', ...outages],
     thread: `${github}/pytorch/pytorch/issues/194870`,
   },
   {
     name: 'chat',
     mistake: 'watches from now on, and not from the last event that it saw',
+    exposedBy: brokenWatches,
     thread: `${github}/lytics/metafora/issues/26`,
   },
   {
     name: 'hosts',
     mistake: 'misses what happens between its list and its watch',
+    exposedBy: outages,
     thread: `${github}/abronan/libkv/issues/15`,
   },
   {
     name: 'prices',
     mistake: 'keeps what was deleted while it did not watch',
+    exposedBy: brokenWatches,
     thread: `${github}/cilium/cilium/issues/24740`,
   },
   {
     name: 'settings',
     mistake: 'takes the error that ends its watch for a change',
+    exposedBy: brokenWatches,
     thread: `${github}/marieai/marie-ai/issues/152`,
   },
   {
     name: 'notes',
     mistake: 'knows one member of the cluster',
+    exposedBy: ['leader-killed'],
     thread: `${github}/kubernetes/kubernetes/issues/6559`,
   },
   {
     name: 'results',
     mistake: 'writes what it has read before, without what others added',
+    exposedBy: delayedWrites,
     thread: `${github}/etcd-io/etcd/issues/8058`,
   },
   {
     name: 'tickets',
     mistake: 'counts on from a number that another one has counted on, too',
+    exposedBy: delayedWrites,
     thread: `${github}/jplana/python-etcd/issues/85`,
   },
   {
     name: 'rooms',
     mistake: 'looks whether a room is free, and books it later',
+    exposedBy: delayedWrites,
     thread: `${github}/ai-dynamo/dynamo/pull/2044`,
   },
   {
     name: 'screen',
     mistake: 'gives back what another one has taken over',
+    exposedBy: delayedWrites,
     thread: `${github}/lytics/metafora/issues/25`,
   },
   {
     name: 'kitchen',
     mistake: 'waits for news that came before its watch',
+    exposedBy: outages,
     thread: `${github}/etcd-io/etcd/pull/2154`,
   },
   {
     name: 'digest',
     mistake: 'locks without a lease',
+    exposedBy: kills,
     thread: `${github}/hashicorp/vault/pull/2526`,
     kill: 'digest.js',
   },
   {
     name: 'pictures',
     mistake: 'never does what it had begun before it died',
+    exposedBy: kills,
     thread: `${github}/GeorgeMac/adagio/issues/28`,
     kill: 'pictures.py',
   },
   {
     name: 'songs',
     mistake: 'writes a record without its entry in an index',
+    exposedBy: kills,
     thread: `${github}/criticalstack/e2d/issues/5`,
     kill: 'songs.js',
   },
   {
     name: 'pages',
     mistake: 'deletes the old name of a page before it writes the new one',
+    exposedBy: kills,
     thread: `${github}/sensu/sensu-go/issues/540`,
     kill: 'rename',
   },
   {
     name: 'lockers',
     mistake: 'reserves what nobody gets',
+    exposedBy: kills,
     thread: `${github}/dotmesh-io/dotmesh/issues/62`,
     kill: 'lockers.js',
   },

@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { argumentsMessage, errorMessage } from '@corral/kit';
 import { oneOf } from '../support/options.js';
+import { isSuccess, judge, textOf } from './judge.js';
+import type { Result } from './judge.js';
 import type { Program } from './programs.js';
 import { missingFor, tryProgram } from './trial.js';
 import type { Trial } from './trial.js';
@@ -23,11 +25,9 @@ export type Series = {
   readonly obstacle?: string | undefined;
   /** So many mistakes may be missed: of all programs, and of those that the command line names. */
   readonly missedMax: { readonly ofAll: number; readonly ofNamed: number };
-  /** The exit code where more are missed, a mended program is reported, or a trial breaks off. */
+  /** The exit code where more are missed, a fixed program does not pass, a trial breaks off, or none is tried. */
   readonly failureCode: number;
 };
-
-type Result = 'found' | 'missed' | 'alarm' | 'broke off' | 'not tried';
 
 const root = join(import.meta.dirname, '../../..');
 
@@ -76,16 +76,16 @@ async function playAll(series: Series, names: readonly string[]): Promise<number
   const count = (wanted: Result): number => results.filter((one) => one === wanted).length;
   const tried = results.length - count('not tried');
   process.stdout.write(
-    `\n${count('found')} of ${tried} mistakes found, ${count('alarm')} false alarms\n`,
+    `\n${count('found')} of ${tried} mistakes found, ${count('alarm')} false alarms, ` +
+      `${count('unproven')} fixed programs not shown to survive\n`,
   );
   const missedMax = isAll ? series.missedMax.ofAll : series.missedMax.ofNamed;
-  const isBad = count('alarm') + count('broke off') > 0 || count('missed') > missedMax;
-  return isBad ? series.failureCode : 0;
+  return isSuccess(results, missedMax) ? 0 : series.failureCode;
 }
 
 /** Prints a line for the program as it is, and one for the mended one. */
 async function play(
-  { name, mistake, kill }: Program,
+  { name, mistake, exposedBy, kill }: Program,
   series: Series,
   scratch: string,
 ): Promise<Result> {
@@ -108,13 +108,10 @@ async function play(
     say(mistake, 'no result', '');
     return 'broke off';
   }
-  say(mistake, textOf(wrong), wrong.time);
-  say('none', textOf(right), right.time);
-  if (right.found.length > 0) return 'alarm';
-  return wrong.found.length > 0 ? 'found' : 'missed';
-}
-
-function textOf({ found, survived, open }: Trial): string {
-  const unclear = open.length === 0 ? [] : [`no answer: ${open.join(', ')}`];
-  return [...found, `${survived} survived`, ...unclear].join('; ');
+  const result = judge({ exposedBy }, wrong, right);
+  const miss = result === 'missed' ? `**missed**: no finding with ${exposedBy.join(', ')}; ` : '';
+  const doubt = result === 'alarm' || result === 'unproven' ? `**${result}**: ` : '';
+  say(mistake, `${miss}${textOf(wrong)}`, wrong.time);
+  say('none', `${doubt}${textOf(right)}`, right.time);
+  return result;
 }

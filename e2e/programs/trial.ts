@@ -1,5 +1,6 @@
 // Runs `corral try` with a program in a folder of its own, as it is or mended.
 import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, existsSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -57,18 +58,28 @@ export function missingFor(folder: string): string | undefined {
 export type Trial = {
   /** The failures that break it. */
   readonly found: readonly string[];
+  /** The fault kinds of `found`. */
+  readonly foundKinds: readonly string[];
   /** How many it survives. */
   readonly survived: number;
+  readonly toReview: number;
+  readonly passedUp: number;
+  readonly verdict: string;
+  /** Null after a signal. */
+  readonly exitCode: number | null;
   /** Without a clear answer. */
   readonly open: readonly string[];
   readonly time: string;
 };
 
-type Report = {
-  readonly findings: readonly {
-    readonly id: string;
-    readonly alike: readonly { readonly id: string }[];
-  }[];
+type Fault = { readonly id: string; readonly kind: string };
+
+/** What `corral try -o json` prints. */
+export type Report = {
+  readonly verdict: string;
+  readonly findings: readonly (Fault & { readonly alike: readonly Fault[] })[];
+  readonly toReview?: readonly unknown[];
+  readonly passedUp?: readonly unknown[];
   readonly survived: readonly unknown[];
   readonly unclear: readonly { readonly id: string }[];
   readonly missed: readonly { readonly id: string }[];
@@ -113,16 +124,39 @@ export async function tryProgram(
     [...words, '--', ...language.command(test)],
     { cwd: own, env, stdio: ['ignore', 'pipe', 'pipe'] },
   );
-  const [said, complaint] = await Promise.all([text(child.stdout), text(child.stderr)]);
+  const [said, complaint] = await Promise.all([
+    text(child.stdout),
+    text(child.stderr),
+    once(child, 'exit'),
+  ]);
   // In place of a report there may be an error.
   type Printed = Report | { readonly findings?: undefined };
   const report = said === '' ? undefined : (JSON.parse(said) as Printed);
   if (report?.findings === undefined) throw new Error(`${basename(own)}: ${complaint}${said}`);
-  const { findings, survived, unclear, missed, untried } = report;
+  return trialOf(report, child.exitCode, `${((systemClock.now() - begun) / 1000).toFixed(0)} s`);
+}
+
+export function trialOf(report: Report, exitCode: number | null, time: string): Trial {
+  const {
+    verdict,
+    findings,
+    survived,
+    toReview = [],
+    passedUp = [],
+    unclear,
+    missed,
+    untried,
+  } = report;
+  const faults = findings.flatMap((finding) => [finding, ...finding.alike]);
   return {
-    found: findings.flatMap(({ id, alike }) => [id, ...alike.map((one) => one.id)]),
+    found: faults.map(({ id }) => id),
+    foundKinds: faults.map(({ kind }) => kind),
     survived: survived.length,
+    toReview: toReview.length,
+    passedUp: passedUp.length,
+    verdict,
+    exitCode,
     open: [...[...unclear, ...missed].map(({ id }) => id), ...untried],
-    time: `${((systemClock.now() - begun) / 1000).toFixed(0)} s`,
+    time,
   };
 }

@@ -1,0 +1,36 @@
+// Judges the two searches of a program, with its bug and fixed, and a series of programs.
+import type { Program } from './programs.js';
+import type { Trial } from './trial.js';
+
+/** `unproven`: the fixed program has no finding, but the search did not show that it survives. */
+export type Result = 'found' | 'missed' | 'alarm' | 'unproven' | 'broke off' | 'not tried';
+
+export function judge(
+  { exposedBy }: Pick<Program, 'exposedBy'>,
+  buggy: Trial,
+  fixed: Trial,
+): Result {
+  if (fixed.found.length > 0) return 'alarm';
+  if (fixed.exitCode !== 0 || fixed.survived === 0) return 'unproven';
+  return buggy.foundKinds.some((kind) => exposedBy.includes(kind)) ? 'found' : 'missed';
+}
+
+export function isSuccess(results: readonly Result[], missedMax: number): boolean {
+  const tried = results.filter((one) => one !== 'not tried');
+  const missed = tried.filter((one) => one === 'missed');
+  const isJudged = tried.every((one) => one === 'found' || one === 'missed');
+  return tried.length > 0 && isJudged && missed.length <= missedMax;
+}
+
+/** A cell of the table. */
+export function textOf(trial: Trial): string {
+  const { found, survived, toReview, passedUp, open, verdict, exitCode } = trial;
+  return [
+    ...found,
+    `${survived} survived`,
+    ...(toReview === 0 ? [] : [`${toReview} to review`]),
+    ...(passedUp === 0 ? [] : [`${passedUp} passed up`]),
+    ...(open.length === 0 ? [] : [`no clear result: ${open.join(', ')}`]),
+    `verdict ${verdict}, exit code ${exitCode}`,
+  ].join('; ');
+}
