@@ -3,6 +3,8 @@
 // runs of a command
 export { searchWhole } from './whole-search.js';
 export type { Attempt, Said } from './runs/attempt.js';
+export type { Shard } from './plan/shard.js';
+export { templateRunner } from './runners/template.js';
 export type { Invocation } from './runners/runner.js';
 export type { RunOptions, Stage, UsualPort } from './runs/stage.js';
 export type { Outcome } from './runs/examine.js';

@@ -1,24 +1,23 @@
 // From runs of a command to what `corral try` says of it.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { failureKinds } from '@corral/witness';
 import type { Failure, Seen } from '@corral/witness';
-import { compilingMs, usualLengthMs } from '../src/runs/attempt.js';
 import type { Attempt } from '../src/runs/attempt.js';
-import { examine, judgedAnew } from '../src/runs/examine.js';
-import type { Outcome } from '../src/runs/examine.js';
-import { failedTests, reasonIn } from '../src/runners/output.js';
-import { readAccepted, writeAccepted } from '../src/findings/accepted.js';
+import { confirm, judgedAnew, outcomeOf } from '../src/runs/examine.js';
+import type { Outcome, PlainRuns } from '../src/runs/examine.js';
+import { failedTests, hasCrashedOutsideTest, placeIn, reasonIn } from '../src/runners/output.js';
 import { findingsOf } from '../src/findings/findings.js';
 import { verdictOf } from '../src/findings/verdict.js';
-import { pairsOf } from '../src/plan/pairs.js';
+import { pairOf } from '../src/plan/pairs.js';
 import { idOf, readId } from '../src/runs/failure-id.js';
 import { writeJunit } from '../src/report/junit.js';
 import { objectOf } from '../src/report/object.js';
 import { writeFindingsPage } from '../src/report/page/page.js';
 import { renderFindings } from '../src/report/report.js';
+import { findingsIn, runOf } from './support/runs.js';
 
 const lost: Failure = { name: 'Put queue/0', count: 1, kind: 'answer-lost' };
 
@@ -53,6 +52,15 @@ function commandWith(failing: readonly number[], plain: readonly number[]) {
     );
 }
 
+async function examine(
+  failure: Failure,
+  run: (failure?: Failure) => Promise<Attempt | undefined>,
+  { plain }: { plain: PlainRuns },
+): Promise<Outcome> {
+  const first = outcomeOf(failure, (await run(failure))!, plain);
+  return first.verdict === 'unclear' ? confirm(first, run, plain) : first;
+}
+
 /** Two in three fail. */
 const cycle = [1, 1, 0, 1, 1, 0, 1, 1, 0, 1, 1, 0];
 
@@ -80,27 +88,38 @@ describe('a failure is examined until it is clear', () => {
     expect(judgedAnew(outcome, { tries: 12, failed: 3 }).verdict).toBe('unclear');
   });
 
-  it('and no longer once it is called off', async () => {
-    const off = new AbortController();
-    const runs: number[] = [];
-    const run = (): Promise<Attempt> => {
-      if (runs.push(1) === 2) off.abort();
-      return Promise.resolve(attempt(1));
-    };
+  it('and no longer once the search is over', async () => {
+    let runs = 0;
+    const run = () => Promise.resolve((runs += 1) === 2 ? undefined : attempt(1));
 
-    expect(
-      (await examine(lost, run, { signal: off.signal, plain: { tries: 3, failed: 0 } })).verdict,
-    ).toBe('unclear');
-    expect(runs).toHaveLength(2);
+    const outcome = await examine(lost, run, { plain: { tries: 3, failed: 0 } });
+
+    expect([outcome.verdict, outcome.tries, runs]).toEqual(['unclear', 1, 2]);
   });
 
-  it('an order is asked for again where the command has a race, which changes its orders by itself', async () => {
-    let runs = 0;
-    const failing = commandWith([1], [0]);
-    const run = (failure?: Failure): Promise<Attempt> =>
-      (runs += 1) === 1 ? Promise.resolve(attempt(1, { seen: [seenOf()] })) : failing(failure);
+  it('and keeps its counts when it is examined again, so that one pass does not undo them', async () => {
+    const plain = { tries: 5, failed: 1 };
 
-    expect((await examine(lost, run, { plain: { tries: 3, failed: 1 } })).verdict).toBe('broken');
+    const again = await confirm(brokenBy(lost), commandWith([0, 1], [0]), plain);
+
+    expect(again.verdict).toBe('broken');
+    expect(again.tries - again.failed).toBe(1);
+  });
+
+  it.each<[string, Partial<Attempt>]>([
+    [
+      'a late start that met no connection',
+      { failure: { name: '', count: 1, kind: 'late-start' } },
+    ],
+    [
+      'a compaction that was denied',
+      { failure: { ...lost, kind: 'watch-compacted' }, seen: [seenOf({ failure: 'watch-ended' })] },
+    ],
+    ['a test that skipped itself at the error', { result: { status: 'skipped' } }],
+  ])('%s is not survived', (_, given) => {
+    const run = attempt(0, given);
+
+    expect(outcomeOf(run.failure!, run, { tries: 3, failed: 0 }).verdict).toBe('missed');
   });
 
   it('a request that did not come again says nothing', async () => {
@@ -110,22 +129,12 @@ describe('a failure is examined until it is clear', () => {
   });
 });
 
-it('a run hangs by the measure of those that had nothing to compile, which takes no time of the search', () => {
-  const compiling = [{ lengthMs: 90_000 }, { lengthMs: 800 }, { lengthMs: 900 }];
-
-  expect(usualLengthMs(compiling)).toBe(900);
-  expect(compilingMs(compiling)).toBe(89_100);
-  expect(compilingMs(compiling.toReversed())).toBe(0);
-});
-
 function brokenBy(failure: Failure, shown: Partial<Attempt> = {}): Outcome {
   const counts = { failed: 3, tries: 3, plainFailed: 0, plainTries: 1 };
   return { failure, verdict: 'broken', ...counts, shown: attempt(1, { failure, ...shown }) };
 }
 
 const output = [{ at: 0, text: 'sent: ["to Bob"]' }];
-const error = [{ at: 0, text: 'rpc error: code = Unavailable desc = transport is closing' }];
-const killed = seenOf({ answer: undefined, failure: 'leader-killed' });
 const none: ReadonlySet<string> = new Set();
 
 it('two in a row are worth a run where the program has sent the request again, and survived', () => {
@@ -136,51 +145,31 @@ it('two in a row are worth a run where the program has sent the request again, a
   });
   const again = seenOf({ at: 900 });
 
-  expect(pairsOf([withSeen('survived', hit, again)])).toEqual([{ ...lost, times: 2 }]);
-  expect(pairsOf([withSeen('survived', hit), withSeen('broken', hit, again)])).toEqual([]);
+  expect(pairOf(withSeen('survived', hit, again))).toEqual({ ...lost, times: 2 });
+  expect(pairOf(withSeen('survived', hit))).toBeUndefined();
+  expect(pairOf(withSeen('broken', hit, again))).toBeUndefined();
 });
 
 describe('findings', () => {
-  it('a program that ends at the first error is one finding, whatever fails', () => {
-    const outcomes = ['a', 'b', 'c'].map((name) => brokenBy({ ...lost, name }, { output: error }));
-    const harm = brokenBy(lost, { output, seen: [seenOf({ failure: 'answer-lost' }), seenOf()] });
-    const { findings } = findingsOf([...outcomes, harm], [], none);
-
-    expect(findings.map(({ alike }) => alike.length)).toEqual([0, 2]);
-    expect(findings[0]?.outcome).toBe(harm);
-  });
-
-  it('a program that knows one address is another one than a program that ends at the first error', () => {
-    const deathsWith = (said: typeof output): readonly Outcome[] =>
-      ['a', 'b'].map((name) =>
-        brokenBy({ name, count: 1, kind: 'leader-killed' }, { output: said, seen: [killed] }),
-      );
-    const losses = ['a', 'b'].map((name) => brokenBy({ ...lost, name }, { output: error }));
-    const alone = findingsOf(deathsWith(output), [], none);
-    const both = findingsOf([...losses, ...deathsWith(error)], [], none);
-
-    expect(alone.findings.map(({ alike }) => alike.length)).toEqual([1]);
-    expect(renderFindings(alone, ['go', 'test'])).toContain(`
-    386 ms  Put queue/0   leader killed  <- the fault
-
-  After that, the application reached no other member.
-  1 other failure broke it in the same way.
-`);
-    expect(both.findings.map(({ alike }) => alike.length)).toEqual([3]);
-    expect(renderFindings(both, ['go', 'test'])).toContain('It gives up at the first error: 3 ');
-  });
-
-  it('of one bug are one: the same tests fail after the same last requests', () => {
-    const said = [{ at: 0, text: '--- FAIL: TestQueue (0.1s)' }];
-    const end = ['Get a', 'Get b', 'Get c'].map((text, i) => seenOf({ at: 900 + i, name: text }));
-    const failing = (name: string, last: readonly Seen[], test = said): Outcome =>
+  it('are one only if the same assertion fails', () => {
+    const failing = (name: string, test: string, line: number, message = 'lost'): Outcome =>
       brokenBy(
         { ...lost, name },
-        { output: test, seen: [seenOf({ failure: 'answer-lost' }), ...last] },
+        {
+          test,
+          result: {
+            status: 'failed',
+            failure: { kind: 'assertion', message, file: 'a_test.go', line },
+          },
+        },
       );
-    const other = [{ at: 0, text: '--- FAIL: TestOther (0.1s)' }];
     const found = findingsOf(
-      [failing('a', end), failing('b', end), failing('c', end, other), failing('d', [seenOf()])],
+      [
+        failing('a', 'TestA', 7),
+        failing('b', 'TestA', 7, 'twice'),
+        failing('c', 'TestA', 9),
+        failing('d', 'TestB', 7),
+      ],
       [],
       none,
     );
@@ -190,9 +179,27 @@ describe('findings', () => {
       [],
       [],
     ]);
-    const report = renderFindings(found, ['go', 'test']);
-    expect(report).toMatch(/^4 of 4 failures break your program, in 3 ways\n/);
-    expect(report).toContain('  It ends in the same way with:\n    b#1=answer-lost\n');
+    const report = renderFindings(found, ['go', 'test'], ['--port 4001'], ['GOFLAGS=-race']);
+    expect(report).toMatch(/^3 findings, from 4 of 4 faults\n/);
+    expect(report).toContain('    failed: TestA\n    at a_test.go:7\n    lost\n');
+    expect(report).toContain('  The same assertion fails with:\n    b#1=answer-lost\n');
+    expect(report).toContain(
+      "Again:  GOFLAGS=-race corral try --test TestA --only 'a#1=answer-lost' --port 4001 -- go test\n",
+    );
+  });
+
+  it('of a whole command are two where its output names two lines', () => {
+    const failing = (name: string, line: number): Outcome =>
+      brokenBy(
+        { ...lost, name },
+        {
+          output: ['[FAILED] Timed out', `In [It] at: /shop/a_test.go:${line} @ 12:00`].map(
+            (text) => ({ at: 0, text }),
+          ),
+        },
+      );
+
+    expect(findingsOf([failing('a', 7), failing('b', 9)], [], none).findings).toHaveLength(2);
   });
 
   it('of a script without names of tests are one where it says the same of the same request', () => {
@@ -215,31 +222,6 @@ describe('findings', () => {
     expect(readId('delete queue/0', kinds)).toBeUndefined();
     expect(readId('a#1=stale-cache', kinds)).toBeUndefined();
   });
-
-  it('that were accepted are known again', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'corral-try-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const file = join(folder, 'corral-try.json');
-    writeAccepted(file, readAccepted(file), findingsOf([brokenBy(lost)], [], none));
-    const { findings } = findingsOf([brokenBy(lost)], [], readAccepted(file));
-
-    expect(findings.map(({ isAccepted }) => isAccepted)).toEqual([true]);
-    writeFileSync(file, '{"accepted": 3}');
-    // A race shows the same bug at another request of that kind the next time.
-    const next: Failure = { ...lost, name: 'Put queue/7', count: 2 };
-    const said = [{ at: 0, text: '--- FAIL: TestQueue (0.1s)' }];
-    const same = (failure: Failure, test = said): Outcome =>
-      brokenBy(failure, { output: test, seen: [seenOf({ ...failure, failure: failure.kind })] });
-    writeAccepted(file, none, findingsOf([same(lost)], [], none));
-    const isKnown = (outcome: Outcome): boolean =>
-      findingsOf([outcome], [], readAccepted(file)).findings[0]!.isAccepted;
-
-    expect(isKnown(same(next))).toBe(true);
-    expect(isKnown(same({ ...next, kind: 'refused' }))).toBe(true);
-    expect(isKnown(same(next, [{ at: 0, text: '--- FAIL: TestOther (0.1s)' }]))).toBe(false);
-    writeFileSync(file, '{}');
-    expect(() => readAccepted(file)).toThrow(`${file} has no accepted findings`);
-  });
 });
 
 describe('the report', () => {
@@ -251,10 +233,9 @@ describe('the report', () => {
     ];
     const found = findingsOf([brokenBy(lost, { output, seen })], [], none);
 
-    expect(renderFindings(found, ['python3', 'my test.py']))
-      .toBe(`1 of 1 failure breaks your program
+    expect(renderFindings(found, ['python3', 'my test.py'])).toBe(`1 finding, from 1 of 1 fault
 
-✗ Your test ended with 1:
+✗ Your test exited with 1:
     sent: ["to Bob"]
 
   The response to this request was lost, after etcd had applied it:
@@ -266,7 +247,7 @@ describe('the report', () => {
 
   The retry met what the first attempt had done, and took that for a conflict.
   Make the write idempotent: store an ID of your own with it, and check for that ID after an error or a failed condition. Some clients retry by themselves.
-  Failed 3 of 3 times with this failure, 0 of 1 without it.
+  Failed 3 of 3 times with this fault, 0 of 1 without it.
   Again:  corral try --only 'Put queue/0#1=answer-lost' -- python3 'my test.py'
   In a Python test:  with corral.fail_next("Put queue/0", "answer-lost"):  # from examples/testing/corral.py
 
@@ -310,28 +291,28 @@ describe('the report', () => {
     [
       'that gave up',
       { lengthMs: 412 },
-      `      0 ms  the store refuses connections  <- the fault
-    412 ms  your program had ended, before the store was there
+      `      0 ms  etcd refuses connections  <- the fault
+    412 ms  the test had ended, before etcd was there
 
-  The program gave up after 0.4 s.
+  The application gave up after 0.4 s.
 `,
     ],
     [
       'that never came back',
       { lengthMs: 9_000 },
-      `      0 ms  the store refuses connections  <- the fault
-   2000 ms  the store takes connections
+      `      0 ms  etcd refuses connections  <- the fault
+   2000 ms  etcd accepts connections
 
-  The store was there after 2.0 s, but the program sent it no request.
+  etcd was there after 2.0 s, but the application sent it no request.
 `,
     ],
     [
       'that came back too late for its test',
       { lengthMs: 9_000, seen: [seenOf({ at: 5_120 })] },
-      `   2000 ms  the store takes connections
+      `   2000 ms  etcd accepts connections
    5120 ms  Put queue/0   taken
 
-  The program asked the store for the first time after 5.1 s, and failed all the same.
+  The first request arrived after 5.1 s, and the test failed all the same.
 `,
     ],
   ])('tells of a store that came up late to a program %s', (_, given, story) => {
@@ -343,7 +324,29 @@ describe('the report', () => {
     writeFindingsPage(file, found, ['go', 'test']);
 
     expect(renderFindings(found, ['go', 'test'])).toContain(story);
-    expect(readFileSync(file, 'utf8')).toContain('the store refuses connections');
+    expect(readFileSync(file, 'utf8')).toContain('etcd refuses connections');
+  });
+
+  it.each([
+    ['Get a', 'read', 'Retry the read.'],
+    ['Delete a', 'write', 'treat "not found" as success'],
+  ] as const)('fits its advice to a lost response of %s', (name, sort, advice) => {
+    const outcome = brokenBy(lost, { seen: [seenOf({ name, sort, failure: 'answer-lost' })] });
+    const report = renderFindings(findingsOf([outcome], [], none), ['true']);
+
+    expect(report).toContain(advice);
+    expect(report).not.toContain('idempotent');
+  });
+
+  it('does not call the clean-up a retry', () => {
+    const baseline = runOf('Delete all -> no keys deleted\nPut a\nDelete all -> 1 key deleted');
+    const reportOf = (requests: string): string =>
+      renderFindings(findingsIn([runOf(requests, { baseline })]), ['true']);
+
+    expect(reportOf('Delete all !refused\nDelete all -> no keys deleted')).not.toContain(
+      '<- retry',
+    );
+    expect(reportOf('Delete all !refused\nDelete all\nPut a\nDelete all')).toContain('<- retry');
   });
 
   it('gives no advice that the program has followed', () => {
@@ -393,8 +396,8 @@ describe('the report', () => {
     writeJunit(junit, found, ['true']);
 
     expect(renderFindings(found, ['true'])).toBe(
-      'Too little was tried: your program survived 1 of 3 failures\n\n' +
-        '✓ survived: response lost (1)\n- no time for 2 failures, --time gives more:\n' +
+      'Too little was tried: no finding in 1 of 3 faults\n\n' +
+        '✓ survived: response lost (1)\n- no time for 2 faults:\n' +
         '    Put queue/0#2=answer-lost\n    Put queue/0#2=answer-lost\n',
     );
     expect(verdictOf(found)).toBe('untested');
@@ -417,6 +420,7 @@ describe('the report', () => {
     const xml = readFileSync(file, 'utf8');
 
     expect(xml).toContain('tests="2" failures="1" skipped="1"');
+    expect(xml).toContain('classname="corral try -- go test"');
     expect(xml).toContain('&lt;a&gt; &amp; &quot;b&quot;</failure>');
   });
 });
@@ -487,5 +491,30 @@ describe('the output that says why a test failed', () => {
     expect(reasonIn(['not ok 1 - a', '  ---', "  error: 'no seat'", ...behind], 9)).toEqual([
       'no seat',
     ]);
+  });
+});
+
+describe('the place of a failure in the output', () => {
+  it.each([
+    [['--- FAIL: TestA', '    a_test.go:9: log', '    a_test.go:25: lost'], 'a_test.go', 25],
+    [
+      ['  File "/x/test_a.py", line 30, in test_a', '  File "/x/a.py", line 4, in f'],
+      '/x/test_a.py',
+      30,
+    ],
+    [
+      ["  location: '/x/a.test.js:3:1'", '  stack: |-', '    f (file:///x/a.test.js:8:3)'],
+      '/x/a.test.js',
+      8,
+    ],
+  ])('%j', (lines, file, line) => expect(placeIn(lines)).toEqual({ file, line }));
+
+  it.each([
+    ['/shop/store.go', true],
+    ['/shop/store_test.go', false],
+  ])('of a panic in %s is outside the test: %s', (file, is) => {
+    const frames = ['\t/usr/lib/go/src/testing/testing.go:1396 +0x24e', `\t${file}:12 +0x1d`];
+
+    expect(hasCrashedOutsideTest(['panic: nil map', ...frames])).toBe(is);
   });
 });

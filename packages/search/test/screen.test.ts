@@ -2,7 +2,7 @@
 import type { Failure } from '@corral/witness';
 import { expect, it } from 'vitest';
 import { screenOf } from '../src/kubernetes/screen.js';
-import { examine } from '../src/runs/examine.js';
+import { isReached } from '../src/runs/attempt.js';
 import { idOf } from '../src/runs/failure-id.js';
 import type { RunWith } from '../src/runs/protocol.js';
 import { runOf } from './support/runs.js';
@@ -67,10 +67,6 @@ it('takes a run for one without the failure when that has hit a request of the t
 
   const screened = await screenOf(new Set([name]))(twice, run);
 
-  expect(await examine(twice, screened!, { plain: { tries: 3, failed: 0 } })).toMatchObject({
-    verdict: 'missed',
-  });
-  expect(await examine(lost, screened!, { plain: { tries: 3, failed: 0 } })).toMatchObject({
-    verdict: 'missed',
-  });
+  expect(isReached(await screened!(twice))).toBe(false);
+  expect(isReached(await screened!(lost))).toBe(false);
 });

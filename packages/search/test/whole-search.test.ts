@@ -38,6 +38,7 @@ async function searchWith(
     open: () => Promise.resolve({ run }),
     jobs: 1,
     only: [],
+    isStrict: true,
     timeMs: Infinity,
     limitMs: undefined,
     kill: undefined,
@@ -78,14 +79,14 @@ describe('a search that is called off', () => {
 
     expect(formsOf(found)).toEqual([
       'untested',
-      'No verdict: your tests failed with 1 failure, and the runs do not tell whether that is the cause',
-      'tests="4" failures="0" skipped="1" errors="1"',
+      'No finding, but 1 failed run to review',
+      'tests="3" failures="0" skipped="0" errors="1"',
     ]);
     expect(renderFindings(found, ['true'])).toContain(
-      '    Put c#1=refused   failed 1 of 1 times with it, 0 of 3 without\n',
+      'the cause; failed 1 of 1 times with it, 0 of 3 without\n',
     );
     expect(renderFindings(found, ['true'])).toContain(
-      "To find out:  corral try --only 'Put c#1=refused' -- true",
+      "  corral try --only 'Put c#1=refused' -- true",
     );
   });
 });
@@ -121,7 +122,7 @@ describe('similar requests', () => {
     const found = await searchWith(command, { cases: [a], similar: [b, c] });
 
     expect(renderFindings(found, ['true'])).toContain(
-      '- not tried: 2 failures like these; they get the time that is left when nothing is to mend\n',
+      '- not tried: 2 faults at similar requests, which a search without findings goes on to\n',
     );
   });
 
@@ -132,10 +133,12 @@ describe('similar requests', () => {
 
     expect(formsOf(found)).toEqual([
       'survived',
-      'Your program survived the 1 failure that was tried, of 3',
+      'Your application survived the 1 fault that was tried, of 3',
       'tests="3" failures="0" skipped="2" errors="0"',
     ]);
-    expect(renderFindings(found, ['true'])).toContain('    Put b#1=refused\n    Put c#1=refused\n');
+    expect(objectOf(found, ['true'])).toMatchObject({
+      similar: ['Put b#1=refused', 'Put c#1=refused'],
+    });
   });
 });
 
@@ -144,7 +147,7 @@ it('does not call it all failures when it has left some to the test', async () =
 
   expect(formsOf(await searchWith(() => 0, { cases: [a, b], screen }))).toEqual([
     'survived',
-    'Your program survived the 1 failure that was tried, of 2',
+    'Your application survived the 1 fault that was tried, of 2',
     'tests="2" failures="0" skipped="1" errors="0"',
   ]);
 });
@@ -154,7 +157,7 @@ it('says in all forms that accepted findings are known', async () => {
 
   expect(formsOf(withAccepted(found))).toEqual([
     'survived',
-    'No new finding: 1 failure breaks your program as was accepted',
+    'No new finding: the tests fail with 1 accepted fault',
     'tests="1" failures="0" skipped="1" errors="0"',
   ]);
 });
@@ -201,5 +204,5 @@ it('gives each run the limit that was asked for, but the first one, which may co
 
   await searchWith(command, { cases: [a] }, { limitMs: 45_000 });
 
-  expect(limits).toEqual([undefined, 45_000, 45_000, 45_000]);
+  expect(limits).toEqual([Infinity, 45_000, 45_000, 45_000]);
 });

@@ -6,7 +6,7 @@ export { WitnessError } from './etcd/links/address.js';
 export type { Tls } from './etcd/links/member-proxy.js';
 export { FaithfulProxy, FaithfulProxy as SideDoor } from './etcd/faithful-proxy.js';
 export { freePort } from './machine/ports.js';
-export { learn } from './names/vocabulary.js';
+export { learn, namedBy } from './names/vocabulary.js';
 export type { NextFailure } from './run/awaited-failures.js';
 export { outageMs } from './run/run.js';
 export type { Vocabulary } from './names/vocabulary.js';

@@ -1,6 +1,6 @@
 // The words of `corral try`; what it does is in commands/try/.
 import type { Command } from 'commander';
-import type { TryFlags } from '../commands/try/try.js';
+import type { TryFlags } from '../commands/try/wishes.js';
 import type { Context } from '../context/context.js';
 import {
   addStore,
@@ -20,26 +20,50 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
         program
           .command('try')
           .description(
-            'find the request to etcd or Kubernetes whose failure a program does not survive',
+            'inject faults under your tests, to find those that your application does not survive',
           )
-          .argument('<command...>', 'a test command; what begins with -- or here is its own')
+          .argument('<command...>', 'the test command; all remaining arguments are passed to it')
           .option(
             '--time <duration>',
-            'ends by then with what it has found; compiling does not count (default: 2m; 5m with --kubernetes; none with --only)',
+            'time limit of the search; compiling does not count (default: 5m; none with --only)',
           )
           .option(
             '--limit <duration>',
-            'a run that takes longer hangs (default: 20 s more than without a failure; none with --only)',
+            'timeout for each run; slower runs count as hung (default: 20 s more than without a fault; none with --only)',
           )
-          .option('--only <failure>', 'this one alone, as a finding names it', collect, [])
+          .option(
+            '--strict',
+            'every failed run is a finding, also when the injected error was passed up',
+          )
+          .option('--test <id>', 'search this test alone, as a finding names it')
+          .option(
+            '--only <fault>',
+            'inject this fault alone, as a finding names it; any failure is a finding',
+            collect,
+            [],
+          )
+          .option(
+            '--list <command>',
+            'for another test runner: a shell command that prints one test a line; {test} in the test command stands for it',
+          )
+          .option(
+            '--shard <index/count>',
+            'do one part of the search, such as 2/8, on each of several machines',
+          )
           .option(
             '--kill <word>',
-            'programs with that word in their command line die at a write, too; your test starts them again',
+            'also kill processes with that word in their command line at a write; your test restarts them',
           )
-          .option('--jobs <number>', 'clusters side by side (default: half the processors)')
-          .option('--accept', 'write the findings to corral-try.json: later runs pass with them')
-          .option('--junit <file>', "the result as JUnit's XML, too")
-          .option('--page <file>', 'findings with requests and output side by side, as HTML')
+          .option(
+            '--jobs <number>',
+            'clusters side by side, if the tests pass that way (default: half the processors)',
+          )
+          .option(
+            '--accept',
+            'write findings and runs to review to corral-try.json: later searches pass with them',
+          )
+          .option('--junit <file>', 'also write the result as JUnit XML')
+          .option('--page <file>', 'also write the findings, with requests and output, as HTML')
           .option(...portOption)
           .option(...envOption)
           .option(...kubernetesOption)
@@ -59,16 +83,19 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
     .addHelpText(
       'after',
       `
-The command runs three times without a failure, and then once for each: the answer to a request is lost, a
-request is refused, a lease expires, a watch ends, the leader dies, nobody leads, another request overtakes
-it, or the program dies (--kill). It finds the store by
-ETCD_ENDPOINTS, ETCDCTL_ENDPOINTS and CORRAL_URL. Requests that only prepare or check a test may go
-to CORRAL_DIRECT_ENDPOINTS, where nothing fails.
+Each test runs without a fault, and then once for each: a response is lost, a request is refused or overtaken, a
+lease expires, a watch ends, the leader dies, all members are down, or your process is killed (--kill).
+go test, pytest, unittest, node --test, vitest, jest, mocha, cargo test and Maven run one test at a time, also
+behind npm test; other commands run whole, unless --list names their tests.
+Tests find the cluster by ETCD_ENDPOINTS, at localhost:2379 if that port is free, by --port or --env, or by
+starting etcd from PATH. Requests that only prepare or check a test may go to CORRAL_DIRECT_ENDPOINTS.
   corral try -- go test ./...
+  corral try --port 4001 -- npm test
+  corral try --env 'ETCD_ADDRESS={host}:{port}' -- pytest
 With --kubernetes, requests of an operator to its API server fail; its test may use CORRAL_DIRECT_KUBECONFIG.
   corral try --kubernetes -- go test ./controllers/...
-Exit codes: 0 survived what was tried, 6 no verdict, as when too little was tried,
-9 a finding that corral-try.json does not have.`,
+Exit codes: 0 every fault was survived, or its error passed up to the test; 6 there are runs to review, or too
+little was tried; 9 a finding that corral-try.json does not have.`,
     )
     .action(async (words: readonly string[], flags: TryFlags) =>
       exit(await (await import('../commands/try/try.js')).runTry(words, flags, context)),

@@ -1,4 +1,5 @@
 // Faults of etcd in words for people.
+import { conditionUnmet } from '@corral/witness';
 import type { FailureKind, Seen } from '@corral/witness';
 import { retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
@@ -135,7 +136,7 @@ function explain(shown: Attempt): readonly string[] {
   const last = seen.at(-1);
   if (hit === undefined || last === undefined) return [];
   const second = retryOf(hit, shown);
-  if (hit.failure === 'answer-lost' && second?.answer === 'condition did not hold') {
+  if (hit.failure === 'answer-lost' && second?.answer === conditionUnmet) {
     return ['The retry met what the first attempt had done, and took that for a conflict.'];
   }
   if (hit.failure === 'leader-killed' && last === hit) {

@@ -1,28 +1,29 @@
-// Tells what a program did while its store was not there yet. Refused connections leave no trace at the witness: the time of
-// the program's end, and of its first request, tell what became of them.
+// Tells what an application did while etcd was not there yet. Refused connections leave no trace at the proxy: the time
+// of the application's end, and of its first request, tell what became of them.
 import { outageMs } from '@corral/witness';
 import type { Attempt } from '../runs/attempt.js';
 import type { Moment } from '../runs/dialect.js';
 
-export function momentsOf({ lengthMs, isHung }: Attempt): readonly [Moment, Moment] {
-  const refused = { at: 0, text: 'the store refuses connections' };
-  if (lengthMs >= outageMs) return [refused, { at: outageMs, text: 'the store takes connections' }];
+export function momentsOf({ lengthMs, isHung, outage }: Attempt): readonly [Moment, Moment] {
+  const { from = 0 } = outage ?? {};
+  const refused = { at: from, text: 'etcd refuses connections' };
+  const at = from + outageMs;
+  if (lengthMs >= at) return [refused, { at, text: 'etcd accepts connections' }];
   const how = isHung ? 'was stopped' : 'had ended';
-  return [refused, { at: lengthMs, text: `your program ${how}, before the store was there` }];
+  return [refused, { at: lengthMs, text: `the test ${how}, before etcd was there` }];
 }
 
-export function explainLateStart({ lengthMs, seen: [first] }: Attempt): readonly string[] {
+export function explainLateStart({ lengthMs, outage, seen: [first] }: Attempt): readonly string[] {
+  const { from = 0 } = outage ?? {};
   if (first !== undefined) {
-    const after = seconds(first.at);
-    return [
-      `The program asked the store for the first time after ${after}, and failed all the same.`,
-    ];
+    const after = seconds(first.at - from);
+    return [`The first request arrived after ${after}, and the test failed all the same.`];
   }
   return [
-    lengthMs < outageMs
-      ? `The program gave up after ${seconds(lengthMs)}.`
-      : `The store was there after ${seconds(outageMs)}, but the program sent it no request.`,
-    'After a failure, clients of some languages rest for long: a new one connects at once.',
+    lengthMs < from + outageMs
+      ? `The application gave up after ${seconds(lengthMs - from)}.`
+      : `etcd was there after ${seconds(outageMs)}, but the application sent it no request.`,
+    'Some clients back off for long after a failed connection; a new client connects at once.',
   ];
 }
 

@@ -1,8 +1,35 @@
-// Which failures of etcd a search tries.
+// Which faults of etcd a search tries, and in which order.
 import { ClusterError } from '@corral/kit';
 import { casesOf, racesOf, similarCasesOf } from '@corral/witness';
-import type { Failure } from '@corral/witness';
+import type { Failure, FailureKind, Seen } from '@corral/witness';
 import type { Protocol } from '../runs/protocol.js';
+import { signsOf } from './signs.js';
+
+const unreachable: NonNullable<Protocol['unreachable']> = {
+  said: 'The tests have to take their address from ETCD_ENDPOINTS, connect to a port that Corral serves, or start etcd from PATH. An embedded etcd, and containers that the tests start, are out of reach.',
+  remedies: [
+    '--port 4001  # if the tests connect to a fixed port of localhost',
+    "--env 'NAME={urls}'  # if they read a variable of their own; also {url}, {host} and {port}",
+  ],
+};
+
+/** By how often they have exposed a bug; among the rest, those that take seconds come last. */
+const tiers: Readonly<Record<FailureKind<'etcd'>, number>> = {
+  // They are planned only where the user has asked for them.
+  'killed-before': 1,
+  'killed-after': 1,
+  'answer-lost': 2,
+  refused: 3,
+  'lease-expired': 3,
+  'watch-ended': 3,
+  'watch-compacted': 4,
+  'renewal-lost': 4,
+  overtaken: 5,
+  'no-leader': 8,
+  unavailable: 8,
+  'late-start': 9,
+  'leader-killed': 10,
+};
 
 /** `canLoseLeader`: enough members are left to elect another one. */
 export function etcdProtocol({ canLoseLeader }: { readonly canLoseLeader: boolean }): Protocol {
@@ -10,6 +37,7 @@ export function etcdProtocol({ canLoseLeader }: { readonly canLoseLeader: boolea
   return {
     name: 'etcd',
     run: 'corral run',
+    runsTestsAlone: true,
     choose(plain, vocabulary) {
       const seen = plain.at(-1)?.seen ?? [];
       return {
@@ -18,9 +46,19 @@ export function etcdProtocol({ canLoseLeader }: { readonly canLoseLeader: boolea
         races: racesOf(seen, vocabulary),
       };
     },
+    tierOf,
+    signsOf,
+    unreachable,
     unasked: () =>
-      new ClusterError('E_FAILED', 'the command passed, and asked the store for nothing', {
-        remedies: ['make your program take its addresses from ETCD_ENDPOINTS'],
+      new ClusterError('E_FAILED', 'the tests connected, and sent no request that can fail', {
+        remedies: ['make the application use ETCD_ENDPOINTS, not CORRAL_DIRECT_ENDPOINTS'],
       }),
   };
+}
+
+function tierOf({ kind, name }: Failure, request: Seen | undefined): number {
+  const tier = tiers[kind as FailureKind<'etcd'>];
+  if (request?.sort === 'read' || /^Lease(Grant|Revoke)/.test(name)) return tier + 3;
+  // The retry of a conditional write meets its own first attempt.
+  return kind === 'answer-lost' && request?.answer !== undefined && / if /.test(name) ? 0 : tier;
 }

@@ -1,48 +1,69 @@
-// Findings that were accepted: they are known, and fail no further search.
+// corral-try.json: findings and runs to review that are known, and fail no further search.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
-import { idOf } from '../runs/failure-id.js';
-import { bugOf } from './findings.js';
-import type { Findings } from './findings.js';
+import { ClusterError, decodeText, errorMessage, shellWord, systemErrorCode } from '@corral/kit';
+import { entryOf, faultIn, faultOf } from './accepted-entries.js';
+import type { AcceptedFault } from './accepted-entries.js';
+import { outcomesOf } from './findings.js';
+import type { Finding, Findings } from './findings.js';
 
-type AcceptedFile = { readonly version: 1; readonly accepted: readonly string[] };
+/** Version 1 has `accepted` alone. Version 2 keeps such entries, and adds `faults`. */
+type AcceptedFile = {
+  readonly version: number;
+  readonly accepted?: readonly string[];
+  readonly faults?: readonly AcceptedFault[];
+};
 
 /** None where there is no such file. Throws ClusterError E_CONFIG. */
 export function readAccepted(path: string): ReadonlySet<string> {
-  let text: string;
   try {
-    text = readFileSync(path, 'utf8').replace(/^\uFEFF/, '');
+    return new Set(entriesIn(JSON.parse(decodeText(readFileSync(path)))));
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return new Set();
-    throw unreadable(path, errorMessage(error));
+    throw new ClusterError('E_CONFIG', `${path} has no accepted findings: ${errorMessage(error)}`, {
+      remedies: [
+        'correct the file, or restore it from version control',
+        `run corral try --accept after you have removed ${shellWord(path)}`,
+      ],
+    });
   }
-  try {
-    const { version, accepted } = JSON.parse(text) as Partial<AcceptedFile>;
-    const isList = Array.isArray(accepted) && accepted.every((one) => typeof one === 'string');
-    if (version === 1 && isList) return new Set(accepted);
-  } catch (error) {
-    throw unreadable(path, errorMessage(error));
-  }
-  throw unreadable(path, 'it has no version 1 and a list "accepted" of texts');
 }
 
-function unreadable(path: string, why: string): ClusterError {
-  return new ClusterError('E_CONFIG', `${path} has no accepted findings: ${why}`, {
-    remedies: ['write it anew: corral try --accept'],
-  });
+function entriesIn(json: unknown): readonly string[] {
+  const { version, accepted, faults } = (json ?? {}) as Partial<AcceptedFile>;
+  if (typeof version === 'number' && version > 2) {
+    throw new Error(`it has version ${version}, which needs a newer Corral`);
+  }
+  if (version !== 1 && version !== 2) throw new Error('it has no "version" of 1 or 2');
+  const isText = (one: unknown): boolean => typeof one === 'string';
+  if (!isListOf(version === 2 ? (accepted ?? []) : accepted, isText)) {
+    throw new Error('"accepted" is not a list of strings');
+  }
+  const isFault = (one: unknown): boolean => {
+    const { test, request, fault } = (one ?? {}) as Partial<AcceptedFault>;
+    return [test, request, fault].every(isText);
+  };
+  if (version === 2 && !isListOf(faults, isFault)) {
+    throw new Error('"faults" is not a list of objects with "test", "request" and "fault"');
+  }
+  return [...(accepted ?? []), ...(version === 2 ? (faults ?? []) : []).map(entryOf)];
+}
+
+function isListOf(list: unknown, fits: (one: unknown) => boolean): boolean {
+  return Array.isArray(list) && list.every(fits);
 }
 
 /** Accepted before, and found now. */
 export function writeAccepted(path: string, before: ReadonlySet<string>, now: Findings): void {
-  const found = now.findings.flatMap(({ outcome, alike }) =>
-    [outcome, ...alike].flatMap((one) => [idOf(one.failure), bugOf(one)]),
-  );
-  const accepted = [...new Set([...before, ...found])].sort();
-  const file: AcceptedFile = { version: 1, accepted };
+  const found = [...now.findings, ...now.toReview].flatMap(outcomesOf).map(faultOf);
+  const entries = [...new Set([...before, ...found.map(entryOf)])].sort();
+  const accepted = entries.filter((entry) => faultIn(entry) === undefined);
+  const faults = entries.flatMap((entry) => faultIn(entry) ?? []);
+  const file: AcceptedFile = { version: 2, ...(accepted.length > 0 && { accepted }), faults };
   writeFileSync(path, `${JSON.stringify(file, null, 2)}\n`);
 }
 
 /** As a search sees them after `writeAccepted`. */
 export function withAccepted(found: Findings): Findings {
-  return { ...found, findings: found.findings.map((one) => ({ ...one, isAccepted: true })) };
+  const accept = (one: Finding): Finding => ({ ...one, isAccepted: true });
+  return { ...found, findings: found.findings.map(accept), toReview: found.toReview.map(accept) };
 }

@@ -1,125 +1,140 @@
 // What a whole search has found.
-import { classOf } from '@corral/witness';
 import type { Failure } from '@corral/witness';
+import { masked } from '../plan/shapes.js';
+import type { Aside } from '../plan/subject.js';
 import type { Attempt } from '../runs/attempt.js';
-import { givesUp } from '../runs/examine.js';
+import { isSuspect } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
-import { failedTests, reasonIn } from '../runners/output.js';
 import { idOf } from '../runs/failure-id.js';
+import { isAcceptedIn } from './accepted-entries.js';
+import { assertionOf, placeOf } from './assertion.js';
+import { rankingBy, strictRanker } from './rank.js';
+import type { Ranker, Ranking } from './rank.js';
 
-const lastRequests = 3;
-const reasonMost = 10;
-
+/** Failed runs in which the same assertion fails. */
 export type Finding = {
   readonly outcome: Outcome;
   /** Others that say the same. */
   readonly alike: readonly Outcome[];
-  /** The program ends at the first error, and so fails with nearly every failure. */
+  readonly ranking: Ranking;
+  /** The application passed the error up, where it survives most others. */
   readonly givesUp: boolean;
   readonly isAccepted: boolean;
 };
 
+/** `test` is undefined for the whole command. */
+export type Untried = Failure & { readonly test?: string | undefined };
+
+export type Coverage = {
+  /** Undefined where the whole command is the unit. */
+  readonly runner: string | undefined;
+  readonly tests: number;
+  /** They were hit by a fault. */
+  readonly faulted: number;
+  /** They pass, and send no request of their own. */
+  readonly idle: number;
+  /** The time was over before their baseline run had ended. */
+  readonly unrun: readonly (string | undefined)[];
+  readonly setAside: readonly Aside[];
+  readonly spentMs: number;
+  /** What a complete search would take. Faults at similar requests count once all others have been tried. */
+  readonly completeMs: number;
+};
+
 export type Findings = {
   readonly findings: readonly Finding[];
+  readonly toReview: readonly Finding[];
+  /** The test failed with the injected error. */
+  readonly passedUp: readonly Outcome[];
   readonly survived: readonly Outcome[];
+  /** The runs do not prove the fault to be the cause. Those that suggest it are to review, too. */
   readonly unclear: readonly Outcome[];
   readonly missed: readonly Outcome[];
   /** There was no time for them. */
-  readonly untried: readonly Failure[];
+  readonly untried: readonly Untried[];
   /** The same for requests like those that were tried. */
-  readonly similar: readonly Failure[];
+  readonly similar: readonly Untried[];
   /** They would have hit requests that the test itself sent. */
   readonly ofTest: readonly Failure[];
-  /** The command fails now and then without any failure. */
+  /** Every test that got faults is flaky. */
   readonly failsAlone: boolean;
   /** Each ended the search on one stage. */
   readonly problems: readonly Error[];
-  /** A run without a failure, to compare with. */
+  /** A baseline run, to compare with a run that has none of its own. */
   readonly plain?: Attempt;
+  readonly coverage?: Coverage;
 };
+
+type Rest = Partial<
+  Pick<Findings, 'similar' | 'ofTest' | 'failsAlone' | 'problems' | 'plain' | 'coverage'>
+> & { readonly rank?: Ranker };
 
 export function findingsOf(
   outcomes: readonly Outcome[],
-  untried: readonly Failure[],
+  untried: readonly Untried[],
   accepted: ReadonlySet<string>,
-  {
-    similar = [],
-    ofTest = [],
-    failsAlone = false,
-    problems = [],
-    plain,
-  }: Partial<Pick<Findings, 'similar' | 'ofTest' | 'failsAlone' | 'problems' | 'plain'>> = {},
+  { rank = strictRanker, ...rest }: Rest = {},
 ): Findings {
   const of = (verdict: Outcome['verdict']): readonly Outcome[] =>
     outcomes.filter((one) => one.verdict === verdict);
-  const broken = of('broken');
-  const surrenders = surrendersOf(broken);
-  const isFolded = surrenders.length > 1;
-  const others = isFolded ? broken.filter((one) => !surrenders.includes(one)) : broken;
-  const groups = [...sameEnds(others), ...(isFolded ? [surrenders] : [])];
-  const isAccepted = (outcome: Outcome): boolean =>
-    accepted.has(idOf(outcome.failure)) || accepted.has(bugOf(outcome));
+  const failed = [...of('broken'), ...of('unclear')];
+  const passedUp = new Set(failed.filter((one) => rank(one).rank === 'passed-up'));
+  const telling = failed.filter(
+    (one) => !passedUp.has(one) && (one.verdict === 'broken' || isSuspect(one)),
+  );
+  const groups = sameAssertions(telling, rank).map(([outcome, ...alike]): Finding => {
+    const ranked = rank(outcome);
+    // Proven ones come first, and prove those in which the same assertion fails.
+    const isOpen = ranked.rank === 'finding' && outcome.verdict !== 'broken';
+    const ranking = isOpen ? unconfirmed : ranked;
+    const isAccepted = [outcome, ...alike].every((one) => isAcceptedIn(accepted, one));
+    return { outcome, alike, ranking, givesUp: ranking.evidence === 'gave-up', isAccepted };
+  });
+  const findings = groups.filter(({ ranking }) => ranking.rank === 'finding');
+  const proven = new Set(findings.flatMap(outcomesOf));
   return {
-    findings: groups.flatMap((group) => {
-      const [outcome, ...alike] = group;
-      if (outcome === undefined) return [];
-      const givesUp = group === surrenders;
-      return [{ outcome, alike, givesUp, isAccepted: group.every(isAccepted) }];
-    }),
+    findings,
+    toReview: groups.filter(({ ranking }) => ranking.rank === 'to-review'),
+    passedUp: [...passedUp],
     survived: of('survived'),
-    unclear: of('unclear'),
+    unclear: of('unclear').filter((one) => !passedUp.has(one) && !proven.has(one)),
     missed: of('missed'),
     untried,
-    similar,
-    ofTest,
-    failsAlone,
-    problems,
-    ...(plain && { plain }),
+    similar: [],
+    ofTest: [],
+    failsAlone: false,
+    problems: [],
+    ...rest,
   };
 }
 
-/** One bug often shows with several failures: then the same tests fail, after the same last requests. */
-function sameEnds(outcomes: readonly Outcome[]): readonly (readonly Outcome[])[] {
-  const groups = new Map<string, Outcome[]>();
+export function outcomesOf({ outcome, alike }: Finding): readonly Outcome[] {
+  return [outcome, ...alike];
+}
+
+const unconfirmed = rankingBy(
+  'unconfirmed',
+  'it looks like a bug, but too few runs show that the fault is the cause',
+);
+
+function sameAssertions(
+  outcomes: readonly Outcome[],
+  rank: Ranker,
+): readonly (readonly [Outcome, ...Outcome[]])[] {
+  const groups = new Map<string, [Outcome, ...Outcome[]]>();
   for (const outcome of outcomes) {
-    const end = endOf(outcome);
-    groups.set(end, [...(groups.get(end) ?? []), outcome]);
+    const key = assertionKey(outcome, rank(outcome));
+    groups.set(key, [...(groups.get(key) ?? []), outcome] as [Outcome, ...Outcome[]]);
   }
   return [...groups.values()];
 }
 
-function endOf({ failure, shown: { output, seen } }: Outcome): string {
-  const lines = output.map(({ text }) => text);
-  const tests = failedTests(lines).toSorted();
-  // Numbers in it are times, mostly.
-  const reason = reasonIn(lines, reasonMost).map((line) => line.replace(/\d+/g, '*'));
-  const hit = seen.find((one) => one.failure !== undefined);
-  if (hit === undefined || tests.length + reason.length === 0) return idOf(failure);
-  const last = seen.slice(-lastRequests);
-  // What follows from the failure at once is no end of its own: there the request itself has to be alike.
-  if (last.length < lastRequests || last.some((one) => one.failure !== undefined)) {
-    return [...tests, ...reason, classOf(hit)].join('\n');
-  }
-  const requests = last.map((one) => `${classOf(one)}: ${one.answer}`).toSorted();
-  return [...(tests.length > 0 ? tests : reason), ...requests].join('\n');
-}
-
-/**
- * The tests that fail, and the class of the request: with a race, one bug shows at another request each time. Without
- * names of tests it is the failure itself.
- */
-export function bugOf({ failure, shown: { output, seen } }: Outcome): string {
-  const tests = failedTests(output.map(({ text }) => text));
-  const hit = seen.find((one) => one.failure !== undefined);
-  return tests.length === 0 || hit === undefined
-    ? idOf(failure)
-    : `${tests.toSorted().join(', ')}: ${classOf(hit)}`;
-}
-
-/** Those that say the same: of a program that gives up when the leader dies, but at no other failure, those alone. */
-function surrendersOf(broken: readonly Outcome[]): readonly Outcome[] {
-  const surrenders = broken.filter(givesUp);
-  const isDeath = ({ failure }: Outcome): boolean => failure.kind === 'leader-killed';
-  if (surrenders.filter((one) => !isDeath(one)).length > 1) return surrenders;
-  return broken.filter((one) => isDeath(one) && one.shown.seen.at(-1)?.failure !== undefined);
+/** The same for failed runs that are one finding. */
+export function assertionKey({ failure, shown }: Outcome, { evidence }: Ranking): string {
+  const assertion = assertionOf(shown);
+  const { tests, message, line } = assertion;
+  // A run that hangs or says nothing has no assertion to compare.
+  const isMute = message.length === 0 || (shown.isHung && !shown.result?.failure);
+  const what = isMute ? [idOf(failure)] : line === undefined ? message.map(masked) : [];
+  return [evidence, ...tests, placeOf(assertion), ...what].join('\n');
 }

@@ -1,11 +1,11 @@
 // What a search has shown, as its exit code, its reports and its page say alike.
 import { counted } from '@corral/kit';
 import { isSuspect } from '../runs/examine.js';
-import type { Outcome } from '../runs/examine.js';
+import { outcomesOf } from './findings.js';
 import type { Finding, Findings } from './findings.js';
 
-/** `untested`: the runs do not allow to call the program safe. */
-export type Verdict = 'broken' | 'survived' | 'untested';
+/** `untested`: the runs do not allow to call the application safe. `passed-up`: no bug, but not every fault was survived. */
+export type Verdict = 'broken' | 'survived' | 'passed-up' | 'untested';
 
 /** Accepted findings break nothing any more. */
 export function verdictOf(found: Findings): Verdict {
@@ -14,67 +14,78 @@ export function verdictOf(found: Findings): Verdict {
 
 /** The verdict, and the same in a sentence. */
 export function judge(found: Findings): { readonly verdict: Verdict; readonly said: string } {
-  const { findings, survived } = found;
-  const fresh = findings.filter(({ isAccepted }) => !isAccepted);
-  const clear = survived.length + failuresIn(findings);
+  const { findings, toReview, survived, passedUp } = found;
+  const fresh = findings.filter(isFresh);
+  const clear = survived.length + passedUp.length + faultsIn(findings) + faultsIn(toReview);
   if (fresh.length > 0) {
-    const broken = failuresIn(fresh);
-    const ways = fresh.length < broken ? `, in ${counted(fresh.length, 'way')}` : '';
-    const said = `${broken} of ${counted(clear, 'failure')} ${breaks(broken)} your program${ways}`;
-    return { verdict: 'broken', said };
+    const faults = `${faultsIn(fresh)} of ${counted(clear, 'fault')}`;
+    return { verdict: 'broken', said: `${counted(fresh.length, 'finding')}, from ${faults}` };
   }
   const doubt = doubtIn(found, clear);
   if (doubt !== undefined) return { verdict: 'untested', said: doubt };
-  return { verdict: 'survived', said: calmIn(found, clear) };
+  return { verdict: passedUp.length > 0 ? 'passed-up' : 'survived', said: calmIn(found, clear) };
+}
+
+export function isFresh({ isAccepted }: Finding): boolean {
+  return !isAccepted;
 }
 
 /** Why it is no success; undefined where it is one. */
 function doubtIn(found: Findings, clear: number): string | undefined {
-  const { findings, survived, unclear, missed, untried, failsAlone, problems } = found;
+  const { findings, toReview, missed, untried, failsAlone, problems, coverage } = found;
   const [problem] = problems;
   if (problem !== undefined) return `No verdict: the search broke off: ${problem.message}`;
-  const suspects = unclear.filter(isSuspect).length;
-  if (suspects > 0) {
-    return `No verdict: your tests failed with ${counted(suspects, 'failure')}, and the runs do not tell whether that is the cause`;
-  }
-  if (clear === 0) return whyNothing(unclear.length, missed);
+  const open = faultsIn(toReview.filter(isFresh));
+  if (open > 0) return `No finding, but ${counted(open, 'failed run')} to review`;
+  if (clear === 0) return whyNothing(found);
   if (failsAlone && findings.length === 0) {
-    return 'Your tests fail by themselves now and then, and no order of requests explains that';
+    return 'Your tests are flaky, and no order of requests explains that';
   }
   // Where nobody could come first, there was nothing to survive.
   const gone = missed.filter(({ failure }) => failure.kind !== 'overtaken');
-  const unknown = unclear.length + gone.length + untried.length;
-  if (unknown <= clear) return undefined;
-  return `Too little was tried: your program survived ${survived.length} of ${clear + unknown} failures`;
+  const faults = unclearIn(found) + gone.length + untried.length;
+  const lost = coverage?.setAside.filter(({ reason }) => reason !== 'skipped') ?? [];
+  const tests = (coverage?.unrun.length ?? 0) + lost.length;
+  if (faults + tests <= clear) return undefined;
+  const more = tests === 0 ? '' : `, and nothing is known of ${counted(tests, 'test')}`;
+  return `Too little was tried: no finding in ${clear} of ${clear + faults} faults${more}`;
 }
 
 function calmIn(found: Findings, clear: number): string {
-  const { findings, unclear, missed, untried, similar, ofTest } = found;
-  const known = failuresIn(findings);
-  if (known > 0) {
-    return `No new finding: ${counted(known, 'failure')} ${breaks(known)} your program as was accepted`;
-  }
+  const { findings, toReview, survived, passedUp, missed, untried, similar, ofTest } = found;
+  const known = faultsIn([...findings, ...toReview]);
+  if (known > 0) return `No new finding: the tests fail with ${counted(known, 'accepted fault')}`;
   const all =
-    clear + unclear.length + missed.length + untried.length + similar.length + ofTest.length;
-  if (clear === all)
-    return `Your program survived ${all === 1 ? 'the failure' : `all ${all} failures`}`;
+    clear + unclearIn(found) + missed.length + untried.length + similar.length + ofTest.length;
+  const isWhole = clear === all && (found.coverage?.unrun.length ?? 0) === 0;
   const were = clear === 1 ? 'was' : 'were';
-  return `Your program survived the ${counted(clear, 'failure')} that ${were} tried, of ${all}`;
+  const tried = `the ${counted(clear, 'fault')} that ${were} tried${clear < all ? `, of ${all}` : ''}`;
+  const which = isWhole ? (all === 1 ? 'the fault' : `all ${all} faults`) : tried;
+  if (passedUp.length === 0) return `Your application survived ${which}`;
+  return `No finding in ${which}: ${survived.length} survived, ${passedUp.length} passed up to the tests`;
 }
 
-function whyNothing(unclear: number, missed: readonly Outcome[]): string {
-  if (unclear > 0) return 'No failure gave a clear answer';
-  if (missed.length === 0) return 'No failure was tried';
+function whyNothing(found: Findings): string {
+  const { missed, coverage } = found;
+  if (unclearIn(found) > 0) return 'No fault gave a clear result';
+  if (missed.length === 0) {
+    const isCut = coverage !== undefined && coverage.unrun.length === coverage.tests;
+    return `No fault was tried${isCut ? ': the time was over before the first run had ended' : ''}`;
+  }
   const problems = missed.map(({ shown }) => shown.seen.find(({ problem }) => problem)?.problem);
   if (!problems.includes(undefined))
     return `Nothing was tried: ${[...new Set(problems)].join('; ')}`;
-  return `Your program did not send the request${missed.length === 1 ? '' : 's'}, so nothing was tried`;
+  if (missed.every(({ shown }) => shown.code !== 0)) {
+    return 'Nothing was tried: the tests failed before the fault';
+  }
+  return `Your application did not send the request${missed.length === 1 ? '' : 's'}, so nothing was tried`;
 }
 
-function failuresIn(findings: readonly Finding[]): number {
-  return findings.reduce((sum, { alike }) => sum + 1 + alike.length, 0);
+/** The others are to review. */
+function unclearIn({ unclear }: Findings): number {
+  return unclear.filter((one) => !isSuspect(one)).length;
 }
 
-function breaks(failures: number): string {
-  return failures === 1 ? 'breaks' : 'break';
+function faultsIn(findings: readonly Finding[]): number {
+  return findings.flatMap(outcomesOf).length;
 }

@@ -19,6 +19,7 @@ export function kubernetesProtocol({
   return {
     name: 'kubernetes',
     run: 'corral run --kubernetes',
+    runsTestsAlone: false,
     choose(plain, vocabulary) {
       const roles = rolesIn(plain);
       const { shared, ...cases } = casesOf(plain.map(seenIn), vocabulary, roles);

@@ -2,7 +2,6 @@
 // the wire tells them apart, but an experiment does: an operator logs a refusal and tries again, and a test fails
 // with it, or ignores it while it cleans up.
 import type { Failure } from '@corral/witness';
-import { unavailable } from '@corral/witness/kubernetes';
 import { retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import { idOf } from '../runs/failure-id.js';
@@ -13,7 +12,11 @@ const logLine =
   /^\s*(\S+\.go:\d+: )?(\[?\d{4}[-/]\d\d[-/]\d\d|[IWEF]\d{4} |\{"|time=|"(level|msg|ts|logger)"=|\[?(ERROR|WARN|INFO|DEBUG)|\d\.\d+e\+\d+\s)/;
 
 /** How clients word a refusal, and an answer that was lost. */
-const injected = [unavailable.message, 'INTERNAL_ERROR; received from peer', 'socket hang up'];
+const injected = [
+  'the server is currently unable to handle the request',
+  'INTERNAL_ERROR; received from peer',
+  'socket hang up',
+];
 
 /** `shared` are the names of the requests that need it. */
 export function screenOf(shared: ReadonlySet<string>): Screen {

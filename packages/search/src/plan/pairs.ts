@@ -1,13 +1,11 @@
-// Two failures in a row, for programs that survive each single one: the second hits the request that was sent again.
+// Two faults in a row, for applications that survive each single one: the second hits the retry.
 import type { Failure } from '@corral/witness';
-import { retryOf } from '../runs/attempt.js';
+import { hitOf, retryOf } from '../runs/attempt.js';
 import type { Outcome } from '../runs/examine.js';
 
-export function pairsOf(outcomes: readonly Outcome[]): readonly Failure[] {
-  return outcomes.flatMap(({ failure, verdict, shown }) => {
-    const isKnown = failure.kind === 'answer-lost' || failure.kind === 'refused';
-    const hit = shown.seen.find((one) => one.failure !== undefined);
-    const isPair = verdict === 'survived' && isKnown && hit?.sort === 'write';
-    return isPair && retryOf(hit, shown) !== undefined ? [{ ...failure, times: 2 }] : [];
-  });
+export function pairOf({ failure, verdict, shown }: Outcome): Failure | undefined {
+  const isKnown = failure.kind === 'answer-lost' || failure.kind === 'refused';
+  const hit = hitOf(shown);
+  const isPair = verdict === 'survived' && isKnown && !failure.times && hit?.sort === 'write';
+  return isPair && retryOf(hit, shown) !== undefined ? { ...failure, times: 2 } : undefined;
 }

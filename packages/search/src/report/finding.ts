@@ -1,76 +1,60 @@
 // One finding for people: what the test lost, how that came, and how to see it again.
-import { shellWord } from '@corral/kit';
-import type { Remedy } from '@corral/kit';
-import type { Failure } from '@corral/witness';
+import { assertionOf, placeOf } from '../findings/assertion.js';
 import type { Finding } from '../findings/findings.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Outcome } from '../runs/examine.js';
-import { failedTests, reasonIn } from '../runners/output.js';
 import { idOf } from '../runs/failure-id.js';
 import { adviceOn } from './advice.js';
+import { againWith } from './again.js';
+import type { Origin } from './again.js';
 import { asTest } from './as-test.js';
+import { briefly } from './coverage.js';
 import { traceOf } from './trace.js';
-import { wordsOf } from './words.js';
+import { howItEnded, labelOf, ratesOf, wordsOf } from './words.js';
 
-const outputMax = 10;
 const alikeMax = 5;
 
-/** `options` are those of the command line that say what the cluster was. */
-export function renderFinding(
-  finding: Finding,
-  command: readonly string[],
-  options: readonly string[],
-): string {
-  const { failure, shown } = finding.outcome;
-  const { story } = wordsOf(finding.outcome);
+export function renderFinding(finding: Finding, origin: Origin): string {
+  const { outcome } = finding;
+  const { failure, shown } = outcome;
   const name =
     failure.name === ''
       ? ''
-      : `    ${failure.name}   (#${failure.count}${failure.times === 2 ? ', and when it was sent again' : ''})\n`;
-  const again = againWith(failure, command, options);
+      : `    ${failure.name}   (#${failure.count}${failure.times === 2 ? ', and its retry' : ''})\n`;
   return (
-    `✗ ${endOf(shown)}\n  ${story}\n${name}\n${traceOf(shown)}\n` +
+    `✗ ${endOf(shown)}\n  ${wordsOf(outcome).story}\n${name}\n${traceOf(shown)}\n` +
     adviceOn(finding)
       .map((line) => `  ${line}\n`)
       .join('') +
-    `${othersOf(finding)}  Again:  ${again}\n${inTest(finding.outcome, command)}`
+    `${othersOf(finding)}  Again:  ${againWith(outcome, origin)}\n${inTest(outcome, origin.command)}`
   );
 }
 
-/** A failure that the tests have failed with, too seldom for a finding. */
-export function renderSuspect(
-  { failure, shown }: Outcome,
-  command: readonly string[],
-  options: readonly string[],
-): string {
-  return `\n? ${endOf(shown)}\n${traceOf(shown)}\n  To find out:  ${againWith(failure, command, options)}\n`;
-}
-
-export function againWith(
-  failure: Failure,
-  command: readonly string[],
-  options: readonly string[],
-): Remedy {
-  const words = [...options, '--', ...command.map(shellWord)].join(' ');
-  return `corral try --only ${shellWord(idOf(failure))} ${words}`;
+export function renderToReview({ outcome, alike, ranking }: Finding, origin: Origin): string {
+  const more = alike.length === 0 ? '' : `, and ${alike.length} more`;
+  return (
+    `  ? ${labelOf(outcome)}${more}\n      ${briefly(outcome.shown)}\n` +
+    `      ${ranking.said}; ${ratesOf(outcome)}\n      ${againWith(outcome, origin)}\n`
+  );
 }
 
 /** What was lost or doubled, as the test says it. */
-function endOf({ code, isHung, lengthMs, output }: Attempt): string {
-  const texts = output.map(({ text }) => text);
-  const tests = failedTests(texts).map((test) => `failed: ${test}`);
-  const how = isHung
-    ? `did not end, and was stopped after ${(lengthMs / 1000).toFixed(1)} s (--limit gives it more)`
-    : `ended with ${code}`;
-  const lines = [...tests, ...reasonIn(texts, outputMax)].map((line) => `    ${line}\n`);
-  return `Your test ${how}${lines.length === 0 ? '' : ':'}\n${lines.join('')}`;
+function endOf(shown: Attempt): string {
+  const assertion = assertionOf(shown);
+  const place = placeOf(assertion);
+  const lines = [
+    ...assertion.tests.map((test) => `failed: ${test}`),
+    ...(place === undefined ? [] : [`at ${place}`]),
+    ...assertion.message,
+  ].map((line) => `    ${line}\n`);
+  return `Your test ${howItEnded(shown)}${lines.length === 0 ? '' : ':'}\n${lines.join('')}`;
 }
 
-function othersOf({ alike, givesUp }: Finding): string {
-  if (alike.length === 0 || givesUp) return '';
+function othersOf({ alike }: Finding): string {
+  if (alike.length === 0) return '';
   const ids = alike.slice(0, alikeMax).map(({ failure }) => `    ${idOf(failure)}\n`);
   const more = alike.length - ids.length;
-  return `  It ends in the same way with:\n${ids.join('')}${more > 0 ? `    and ${more} more\n` : ''}`;
+  return `  The same assertion fails with:\n${ids.join('')}${more > 0 ? `    and ${more} more\n` : ''}`;
 }
 
 function inTest({ failure, shown }: Outcome, command: readonly string[]): string {

@@ -1,48 +1,97 @@
 // Findings as JUnit's XML, which CI services read.
 import { writeFileSync } from 'node:fs';
-import { judge } from '../findings/verdict.js';
+import { assertionOf, placeOf } from '../findings/assertion.js';
+import { outcomesOf } from '../findings/findings.js';
+import type { Finding, Findings, Untried } from '../findings/findings.js';
+import { isFresh, judge } from '../findings/verdict.js';
+import { linesOf } from '../runs/attempt.js';
+import { isSuspect } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
-import { idOf } from '../runs/failure-id.js';
-import type { Findings } from '../findings/findings.js';
-import { ofTestSaid, ratesOf, wordsOf } from './words.js';
+import { againWith } from './again.js';
+import type { Origin } from './again.js';
+import { briefly, lineOfAside } from './coverage.js';
+import { labelOf, ofTestSaid, ratesOf, whyMissed, wordsOf } from './words.js';
 
-export function writeJunit(path: string, found: Findings, command: readonly string[]): void {
-  const { findings, survived, unclear, missed, untried, similar, ofTest } = found;
-  const outcomesOf = (isAccepted: boolean): readonly Outcome[] =>
-    findings.flatMap((one) => (one.isAccepted === isAccepted ? [one.outcome, ...one.alike] : []));
-  const ran = ({ failure, shown }: Outcome, content: string): string =>
-    caseOf(idOf(failure), shown.lengthMs, content);
-  const failed = outcomesOf(false).map((one) => ran(one, failureOf(one)));
-  const left = [
-    ...outcomesOf(true).map((one) => ran(one, skipped('the finding was accepted'))),
-    ...unclear.map((one) => ran(one, skipped(`no clear answer: ${ratesOf(one)}`))),
-    ...missed.map((one) => ran(one, skipped('the request did not come'))),
-    ...untried.map((failure) => caseOf(idOf(failure), 0, skipped('there was no time for it'))),
-    ...similar.map((failure) => caseOf(idOf(failure), 0, skipped('one like it was tried'))),
-    ...ofTest.map((failure) => caseOf(idOf(failure), 0, skipped(ofTestSaid))),
-  ];
-  const { verdict, said } = judge(found);
-  const error = `<error message="${escape(said)}"/>`;
-  const errors = verdict === 'untested' ? [caseOf('enough was tried', 0, error)] : [];
-  const cases = [...failed, ...survived.map((one) => ran(one, '')), ...left, ...errors];
-  const name = escape(command.join(' '));
+type Case = {
+  readonly name: string;
+  readonly lengthMs?: number;
+  /** Undefined for one that was survived. */
+  readonly element?: 'failure' | 'error' | 'skipped';
+  readonly message?: string;
+  readonly text?: string;
+};
+
+/** A finding is a failure, a run to review an error, and a passed-up error is skipped. See `Origin` for the last three. */
+export function writeJunit(
+  path: string,
+  found: Findings,
+  command: readonly string[],
+  options: readonly string[] = [],
+  variables: readonly string[] = [],
+): void {
+  const cases = casesOf(found, { command, options, variables });
+  const count = (element: Case['element']): number =>
+    cases.filter((one) => one.element === element).length;
+  // GitLab keeps one case of each class and name, also of several files.
+  const className = escape(['corral try', ...options, '--', ...command].join(' '));
+  const counts = `tests="${cases.length}" failures="${count('failure')}" skipped="${count('skipped')}" errors="${count('error')}"`;
   writeFileSync(
     path,
-    `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites>\n<testsuite name="${name}" tests="${cases.length}" failures="${failed.length}" skipped="${left.length}" errors="${errors.length}">\n${cases.join('')}</testsuite>\n</testsuites>\n`,
+    `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites>\n<testsuite name="${escape(command.join(' '))}" ${counts}>\n${cases.map((one) => xmlOf(one, className)).join('')}</testsuite>\n</testsuites>\n`,
   );
 }
 
-function failureOf(outcome: Outcome): string {
-  const output = outcome.shown.output.map(({ text }) => text).join('\n');
-  return `<failure message="${escape(wordsOf(outcome).story)}">${escape(output)}</failure>`;
+function casesOf(found: Findings, origin: Origin): readonly Case[] {
+  const { findings, toReview, passedUp, survived, unclear, missed, coverage } = found;
+  const ran = (one: Outcome): Case => ({ name: labelOf(one), lengthMs: one.shown.lengthMs });
+  const skipped = (one: Case, message: string): Case => ({ ...one, element: 'skipped', message });
+  const unrun = (all: readonly Untried[], message: string): readonly Case[] =>
+    all.map((one) => skipped({ name: labelOf(one) }, message));
+  const failed = (element: 'failure' | 'error') => (finding: Finding) =>
+    outcomesOf(finding).map((one): Case => {
+      if (finding.isAccepted) return skipped(ran(one), 'it was accepted');
+      const what = element === 'error' ? 'To review' : wordsOf(one).story.replace(/[:.]$/, '');
+      const message = `${what}: ${briefly(one.shown)}`;
+      return { ...ran(one), element, message, text: evidenceOf(one, finding, origin) };
+    });
+  const { verdict, said } = judge(found);
+  const isUnsaid = verdict === 'untested' && (!toReview.some(isFresh) || found.problems.length > 0);
+  return [
+    ...findings.flatMap(failed('failure')),
+    ...toReview.flatMap(failed('error')),
+    ...survived.map(ran),
+    ...passedUp.map((one) => skipped(ran(one), `passed up: ${briefly(one.shown)}`)),
+    ...unclear
+      .filter((one) => !isSuspect(one))
+      .map((one) => skipped(ran(one), `no clear result: ${ratesOf(one)}`)),
+    ...missed.map((one) => skipped(ran(one), whyMissed(one))),
+    ...unrun(found.untried, 'there was no time for it'),
+    ...unrun(found.similar, 'one like it comes first'),
+    ...unrun(found.ofTest, ofTestSaid),
+    ...(coverage?.setAside ?? []).map((one) =>
+      skipped({ name: one.shown.test ?? 'the command' }, lineOfAside(one)),
+    ),
+    ...(coverage?.unrun ?? []).map((test) =>
+      skipped({ name: test ?? 'the command' }, 'there was no time for it'),
+    ),
+    ...(isUnsaid ? [{ name: 'enough was tried', element: 'error', message: said } as const] : []),
+  ];
 }
 
-function skipped(why: string): string {
-  return `<skipped message="${why}"/>`;
+function evidenceOf(outcome: Outcome, { ranking }: Finding, origin: Origin): string {
+  const assertion = assertionOf(outcome.shown);
+  const again = `Again: ${againWith(outcome, origin)}`;
+  const lines = [ranking.said, placeOf(assertion) ?? '', again, ...linesOf(outcome.shown)];
+  return lines.filter((line) => line !== '').join('\n');
 }
 
-function caseOf(name: string, lengthMs: number, content: string): string {
-  return `<testcase classname="corral try" name="${escape(name)}" time="${(lengthMs / 1000).toFixed(3)}">${content}</testcase>\n`;
+function xmlOf(
+  { name, lengthMs = 0, element, message = '', text }: Case,
+  className: string,
+): string {
+  const end = text === undefined ? '/>' : `>${escape(text)}</${element}>`;
+  const content = element === undefined ? '' : `<${element} message="${escape(message)}"${end}`;
+  return `<testcase classname="${className}" name="${escape(name)}" time="${(lengthMs / 1000).toFixed(3)}">${content}</testcase>\n`;
 }
 
 function escape(text: string): string {

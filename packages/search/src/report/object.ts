@@ -1,39 +1,85 @@
 // Findings as one object for programs, which -o json and -o yaml print.
-import type { Findings } from '../findings/findings.js';
+import { assertionOf } from '../findings/assertion.js';
+import type { Coverage, Finding, Findings, Untried } from '../findings/findings.js';
 import { verdictOf } from '../findings/verdict.js';
+import { linesOf } from '../runs/attempt.js';
+import type { Attempt } from '../runs/attempt.js';
 import type { Outcome } from '../runs/examine.js';
 import { idOf, requestsOf } from '../runs/failure-id.js';
+import { againWith } from './again.js';
+import { whyMissed } from './words.js';
 
-export function objectOf(found: Findings, command: readonly string[]): object {
-  const short = ({ failure, failed, tries, plainFailed, plainTries }: Outcome): object => ({
+/** See `Origin` for the last three. */
+export function objectOf(
+  found: Findings,
+  command: readonly string[],
+  options: readonly string[] = [],
+  variables: readonly string[] = [],
+): object {
+  const ranked = ({ outcome, alike, isAccepted, ranking }: Finding): object => ({
+    ...short(outcome),
+    isAccepted,
+    evidence: ranking.evidence,
+    explanation: ranking.said,
+    assertion: assertionIn(outcome.shown),
+    again: againWith(outcome, { command, options, variables }),
+    exitCode: outcome.shown.code,
+    ...whole(outcome),
+    alike: alike.map(short),
+  });
+  return {
+    command,
+    verdict: verdictOf(found),
+    findings: found.findings.map(ranked),
+    toReview: found.toReview.map(ranked),
+    passedUp: found.passedUp.map((one) => ({ ...short(one), assertion: assertionIn(one.shown) })),
+    survived: found.survived.map(short),
+    unclear: found.unclear.map((one) => ({ ...short(one), ...whole(one) })),
+    missed: found.missed.map((one) => ({ ...short(one), why: whyMissed(one) })),
+    untried: found.untried.map(idOf),
+    similar: found.similar.map(idOf),
+    ofTest: requestsOf(found.ofTest),
+    problems: found.problems.map(({ message }) => message),
+    coverage: found.coverage && coverageIn(found.coverage, found.untried),
+  };
+}
+
+function short({ failure, shown, failed, tries, plainFailed, plainTries }: Outcome): object {
+  return {
     id: idOf(failure),
+    test: shown.test,
     ...failure,
     failed,
     tries,
     plainFailed,
     plainTries,
-  });
+  };
+}
+
+function whole({ shown }: Outcome): object {
+  return { output: linesOf(shown), requests: shown.seen };
+}
+
+function assertionIn(run: Attempt): object {
+  const { tests, message, file, line } = assertionOf(run);
+  return { tests, message: message.join('\n'), file, line };
+}
+
+function coverageIn(coverage: Coverage, untried: readonly Untried[]): object {
+  const { runner, tests, faulted, idle, unrun, setAside, spentMs, completeMs } = coverage;
   return {
-    command,
-    verdict: verdictOf(found),
-    findings: found.findings.map(({ outcome, alike, isAccepted }) => ({
-      ...short(outcome),
-      isAccepted,
-      exitCode: outcome.shown.code,
-      output: outcome.shown.output.map(({ text }) => text),
-      requests: outcome.shown.seen,
-      alike: alike.map(short),
+    runner: runner ?? null,
+    tests,
+    faulted,
+    idle,
+    unrun: unrun.map((test) => test ?? null),
+    setAside: setAside.map(({ reason, shown }) => ({
+      test: shown.test ?? null,
+      reason,
+      assertion: shown.code === 0 ? undefined : assertionIn(shown),
     })),
-    survived: found.survived.map(short),
-    unclear: found.unclear.map((one) => ({
-      ...short(one),
-      output: one.shown.output.map(({ text }) => text),
-      requests: one.shown.seen,
-    })),
-    missed: found.missed.map(short),
-    untried: found.untried.map(idOf),
-    similar: found.similar.map(idOf),
-    ofTest: requestsOf(found.ofTest),
-    problems: found.problems.map(({ message }) => message),
+    untried: untried.map((one) => ({ test: one.test ?? null, id: idOf(one) })),
+    spentMs: Math.round(spentMs),
+    completeMs: Math.round(completeMs),
   };
 }

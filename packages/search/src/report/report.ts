@@ -1,56 +1,87 @@
-// The result of `corral try` for people: each finding with the trace that proves it.
-import type { Failure } from '@corral/witness';
+// The result of `corral try` for people: each finding with the trace that proves it, and an account of the rest.
 import { counted, typingMistakes } from '@corral/kit';
 import type { Finding, Findings } from '../findings/findings.js';
-import { judge } from '../findings/verdict.js';
+import { isFresh, judge } from '../findings/verdict.js';
 import { isSuspect } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
-import { idOf, requestsOf } from '../runs/failure-id.js';
-import { renderFinding, renderSuspect } from './finding.js';
-import { ofTestSaid, ratesOf, wordsOf } from './words.js';
+import { requestsOf } from '../runs/failure-id.js';
+import { lineOfAside, sentenceOnTests, sentenceOnTime } from './coverage.js';
+import { renderFinding, renderToReview } from './finding.js';
+import { labelOf, ofTestSaid, passedUpSaid, ratesOf, whyMissed, wordsOf } from './words.js';
 
 /** More findings than fit on a screen begin with a list. */
 const unlistedMost = 3;
 const nearMost = 3;
-const listedMost = 20;
+const listedMost = 10;
 
+/** See `Origin` for the last three. */
 export function renderFindings(
   found: Findings,
   command: readonly string[],
-  /** Those of the command line that say what the cluster was. */
   options: readonly string[] = [],
+  variables: readonly string[] = [],
 ): string {
-  const { findings, survived, unclear, missed, untried, similar } = found;
-  const fresh = findings.filter(({ isAccepted }) => !isAccepted);
-  const accepted = findings.length - fresh.length;
-  const notTried = `not tried: ${counted(similar.length, 'failure')} like these`;
+  const origin = { command, options, variables };
+  const fresh = found.findings.filter(isFresh);
+  const toReview = found.toReview.filter(isFresh).map((one) => renderToReview(one, origin));
   return [
     `${judge(found).said}\n`,
     ...(fresh.length > unlistedMost ? ['\n', ...fresh.map(lineOfFinding)] : []),
-    ...fresh.map((finding) => `\n${renderFinding(finding, command, options)}`),
-    ...unclear.filter(isSuspect).map((one) => renderSuspect(one, command, options)),
+    ...fresh.map((finding) => `\n${renderFinding(finding, origin)}`),
+    ...(toReview.length === 0
+      ? []
+      : ['\nTo review (--accept marks them as known):\n', ...toReview]),
     '\n',
-    ...summary('✓ survived', survived),
-    ...(unclear.length === 0 ? [] : ['? no clear answer:\n']),
-    ...unclear.map((one) => `    ${idOf(one.failure)}   ${ratesOf(one)}\n`),
-    ...summary('- did not come again', missed),
-    ...(survived.length + findings.length === 0 ? missed.slice(0, 1).flatMap(sentInstead) : []),
-    ...(found.ofTest.length === 0 ? [] : [`- ${ofTestSaid}:\n`]),
-    ...requestsOf(found.ofTest).map((request) => `    ${request}\n`),
-    ...(accepted === 0 ? [] : [`- accepted: ${accepted}\n`]),
-    ...listOf(`no time for ${counted(untried.length, 'failure')}, --time gives more`, untried),
-    ...(fresh.length > 0 && similar.length > 0
-      ? [`- ${notTried}; they get the time that is left when nothing is to mend\n`]
-      : listOf(notTried, similar)),
+    ...accountOf(found),
   ].join('');
 }
 
-function listOf(what: string, failures: readonly Failure[]): readonly string[] {
-  if (failures.length === 0) return [];
-  const more = failures.length - listedMost;
+function accountOf(found: Findings): readonly string[] {
+  const { findings, toReview, survived, passedUp, missed, untried, similar, coverage } = found;
+  const accepted = [...findings, ...toReview].filter(({ isAccepted }) => isAccepted).length;
+  const unclear = found.unclear.filter((one) => !isSuspect(one));
+  const [died, absent] = [true, false].map((is) =>
+    missed.filter(({ shown }) => (shown.code !== 0) === is),
+  );
+  const isNothing = survived.length + passedUp.length + findings.length + toReview.length === 0;
+  const setAside = coverage?.setAside ?? [];
+  const skipped = setAside.filter(({ reason }) => reason === 'skipped').length;
+  const sentences = [coverage && sentenceOnTests(coverage), sentenceOnTime(found)];
   return [
-    `- ${what}:\n`,
-    ...failures.slice(0, listedMost).map((failure) => `    ${idOf(failure)}\n`),
+    ...summary('✓ survived', survived),
+    ...(passedUp.length === 0 ? [] : [`↑ ${passedUpSaid(passedUp.length)}\n`]),
+    ...listOf('? no clear result', unclear, (one) => `${labelOf(one)}   ${ratesOf(one)}`),
+    ...listOf(
+      '- failed without their fault',
+      died ?? [],
+      (one) => `${labelOf(one)}   ${whyMissed(one)}`,
+    ),
+    ...summary('- not injected, since the request or its rival did not come', absent ?? []),
+    ...(isNothing ? missed.slice(0, 1).flatMap(sentInstead) : []),
+    ...listOf(`- ${ofTestSaid}`, requestsOf(found.ofTest), String),
+    ...(accepted === 0 ? [] : [`- accepted: ${accepted}\n`]),
+    ...listOf(
+      '- set aside',
+      setAside.filter(({ reason }) => reason !== 'skipped'),
+      lineOfAside,
+    ),
+    ...(skipped === 0 ? [] : [`- skipped by their runner: ${counted(skipped, 'test')}\n`]),
+    ...listOf(`- no time for ${counted(untried.length, 'fault')}`, untried, labelOf),
+    ...(similar.length === 0
+      ? []
+      : [
+          `- not tried: ${counted(similar.length, 'fault')} at similar requests${findings.some(isFresh) ? ', which a search without findings goes on to' : ''}\n`,
+        ]),
+    ...sentences.flatMap((one) => (one === undefined ? [] : `${one}\n`)),
+  ];
+}
+
+function listOf<T>(what: string, all: readonly T[], lineOf: (one: T) => string): readonly string[] {
+  if (all.length === 0) return [];
+  const more = all.length - listedMost;
+  return [
+    `${what}:\n`,
+    ...all.slice(0, listedMost).map((one) => `    ${lineOf(one)}\n`),
     ...(more > 0 ? [`    and ${more} more, which -o json names\n`] : []),
   ];
 }
@@ -70,8 +101,8 @@ function sentInstead({ failure, shown }: Outcome): readonly string[] {
 
 function lineOfFinding({ outcome }: Finding): string {
   const { name } = outcome.failure;
-  const of = name === '' ? '' : `: ${name}`;
-  return `  ✗ ${wordsOf(outcome).short}${of}\n`;
+  const { test } = outcome.shown;
+  return `  ✗ ${test === undefined ? '' : `${test}: `}${wordsOf(outcome).short}${name === '' ? '' : `: ${name}`}\n`;
 }
 
 function summary(what: string, outcomes: readonly Outcome[]): readonly string[] {

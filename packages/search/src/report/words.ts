@@ -1,10 +1,14 @@
 // Faults, and what became of requests, in words for people.
+import { counted } from '@corral/kit';
 import type { ProtocolName, Seen } from '@corral/witness';
 import { etcdDialect } from '../etcd/dialect.js';
+import type { Untried } from '../findings/findings.js';
 import { kubernetesDialect } from '../kubernetes/dialect.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Dialect, FailureWords } from '../runs/dialect.js';
 import type { Outcome } from '../runs/examine.js';
+import { idOf } from '../runs/failure-id.js';
+import { briefly } from './coverage.js';
 
 const dialects: Readonly<Record<ProtocolName, Dialect>> = {
   etcd: etcdDialect,
@@ -31,4 +35,32 @@ export function ratesOf({ failed, tries, plainFailed, plainTries }: Outcome): st
 export function saidOf({ answer, failure }: Seen, dialect: Dialect): string {
   const said = [answer, failure && dialect.wordsOf(failure)?.short];
   return said.filter((one) => one !== undefined).join(', ') || 'no response';
+}
+
+/** `TestLock: Put a#1=refused`; without a test for the whole command. */
+export function labelOf(one: Outcome | Untried): string {
+  const [test, failure] = 'shown' in one ? [one.shown.test, one.failure] : [one.test, one];
+  return test === undefined ? idOf(failure) : `${test}: ${idOf(failure)}`;
+}
+
+/** After "Your test". */
+export function howItEnded({ code, isHung, lengthMs }: Attempt): string {
+  return isHung
+    ? `did not end, and was stopped after ${(lengthMs / 1000).toFixed(1)} s (--limit gives it more)`
+    : `exited with ${code}`;
+}
+
+/** Why a run did not get its fault. */
+export function whyMissed({ shown }: Outcome): string {
+  const problem = shown.seen.find((one) => one.problem !== undefined)?.problem;
+  const { status = 'passed' } = shown.result ?? {};
+  if (shown.code !== 0)
+    return `${problem ?? 'the test failed before the fault'}: ${briefly(shown)}`;
+  if (status !== 'passed')
+    return status === 'skipped' ? 'the test skipped itself' : 'the test did not run';
+  return problem ?? 'the request did not come';
+}
+
+export function passedUpSaid(count: number): string {
+  return `passed up: in ${counted(count, 'run')} the test failed with the injected error, as the caller of a library should. If your application has to ride these out, add --strict.`;
 }

@@ -1,4 +1,4 @@
-// The names of tests that failed, and why, from the output of common test runners.
+// The names of tests that failed, why and where, from the output of common test runners.
 const patterns = [
   // go test
   /^\s*--- FAIL: (\S+)/,
@@ -89,4 +89,37 @@ function folded(lines: readonly string[]): readonly string[] {
     if (isFolded) i = end;
   }
   return found;
+}
+
+const testFile =
+  /_test\.(?:go|py)$|\.(?:test|spec)\.[cm]?[jt]sx?$|(?:^|\/)test_\w+\.py$|(?:^|\/)tests?\//;
+const place = /(?:file:\/\/)?([\w./@+-]+\.\w{2,4})(?:", line |:)(\d+)/;
+
+type Place = { readonly file: string; readonly line: number };
+
+function placesIn(lines: readonly string[]): readonly Place[] {
+  return lines.flatMap((text) => {
+    const [, file, line] = place.exec(text) ?? [];
+    return file === undefined ? [] : [{ file, line: Number(line) }];
+  });
+}
+
+/** Where a test failed, for output that no adapter reads. Undefined where it does not say. */
+export function placeIn(lines: readonly string[]): Place | undefined {
+  const inGinkgo = lines.findLast((line) => /^\s*In \[\w+\] at: /.test(line));
+  if (inGinkgo !== undefined) return placesIn([inGinkgo])[0];
+  const inTests = (some: readonly string[]): readonly Place[] =>
+    placesIn(some).filter(({ file }) => testFile.test(file) && !file.includes('node_modules'));
+  // JavaScript prints the innermost frame first; Python prints it last, as Go does the message of a failure.
+  const stack = lines.findIndex((line) => /^\s+(at \S|stack: )/.test(line));
+  return stack === -1 ? inTests(lines).at(-1) : inTests(lines.slice(stack))[0];
+}
+
+/** The process ended by a panic, a fatal error or a signal, in code other than the test's own. */
+export function hasCrashedOutsideTest(lines: readonly string[]): boolean {
+  const at = lines.findIndex((line) => /^(panic|fatal error): |^Segmentation fault/.test(line));
+  if (at === -1 || lines[at]?.includes('test timed out') === true) return false;
+  const frames = placesIn(lines.slice(at + 1).filter((line) => line.startsWith('\t')));
+  const first = frames.find(({ file }) => !/\/src\/(runtime|testing)\//.test(file));
+  return first === undefined || !testFile.test(first.file);
 }

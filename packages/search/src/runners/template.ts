@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { CannotList } from './runner.js';
 import type { Runner, Test, Workbench } from './runner.js';
 
-export const testPlaceholder = '{test}';
+const testPlaceholder = '{test}';
 
 const testVariable = 'CORRAL_TEST';
 const shellName = /^(ba|da|a|k|mk|z)?sh$/;

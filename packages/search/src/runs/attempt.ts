@@ -1,6 +1,7 @@
-// One run of a command, with everything that it and the witness said.
+// One run of a test or command, with its output and its requests.
 import { haveCommonKeys } from '@corral/witness';
 import type { Failure, ProtocolName, Seen } from '@corral/witness';
+import type { TestResult } from '../runners/runner.js';
 
 /** A line of output. `at` is a wall time in milliseconds; the text is without colours. */
 export type Said = { readonly at: number; readonly text: string };
@@ -18,29 +19,70 @@ export type Attempt = {
   readonly seen: readonly Seen[];
   /** Requests of the tests themselves go where nothing fails. */
   readonly usesDirect?: boolean;
-  /** When the outage of `late-start` began, in milliseconds since `from`. Absent when nobody tried to connect. */
+  /** When a fault that hits no request met the first attempt to connect, in milliseconds since the start. */
   readonly outage?: { readonly from: number };
+  /** The id of the test; undefined for the whole command. */
+  readonly test?: string | undefined;
+  /** As the test's runner reports it. */
+  readonly result?: TestResult | undefined;
+  /** A run of the same test that passed without a fault. Its requests have the same names. */
+  readonly baseline?: Attempt | undefined;
 };
 
-/** The time of the slowest run but the first, which compiles what later ones find compiled. */
-export function usualLengthMs(plain: readonly Pick<Attempt, 'lengthMs'>[]): number {
-  return Math.max(...plain.slice(1).map(({ lengthMs }) => lengthMs));
+export function linesOf({ output }: Pick<Attempt, 'output'>): readonly string[] {
+  return output.map(({ text }) => text);
 }
 
-/** The first run took so much longer than the others, as one that compiles does. */
-export function compilingMs(plain: readonly Pick<Attempt, 'lengthMs'>[]): number {
-  return Math.max(0, (plain[0]?.lengthMs ?? 0) - usualLengthMs(plain));
+/** The first request that the run's fault hit. */
+export function hitOf({ seen }: Attempt): Seen | undefined {
+  return seen.find(({ failure }) => failure !== undefined);
 }
 
-/** The first request after `hit` in which its client asks for the same. */
-export function retryOf(hit: Seen, { seen }: Attempt): Seen | undefined {
+/** The run got the very fault that was asked for, and the test did not bow out by skipping itself. */
+export function isReached({ failure, seen, outage, code, result }: Attempt): boolean {
+  if (failure === undefined || (code === 0 && (result?.status ?? 'passed') !== 'passed')) {
+    return false;
+  }
+  if (failure.name === '') return outage !== undefined;
+  return seen.filter((one) => one.failure === failure.kind).length >= (failure.times ?? 1);
+}
+
+/** Nothing was injected, and nothing was held back for a fault that did not come about. */
+export function isUntouched({ seen, outage }: Attempt): boolean {
+  return outage === undefined && seen.every((one) => (one.failure ?? one.problem) === undefined);
+}
+
+/** The first request after `hit` in which its client asks for the same, unless the test sends that one anyway. */
+export function retryOf(hit: Seen, { seen, baseline }: Attempt): Seen | undefined {
   const later = seen.filter(({ at }) => at > hit.at);
   // A script starts another process of the same words for it, which is another client.
   const isGone = hit.process !== undefined && later.every(({ client }) => client !== hit.client);
-  return later.find(
+  const again = later.find(
     ({ text, client, process }) =>
       text === hit.text && (isGone ? process === hit.process : client === hit.client),
   );
+  const isPlanned = again !== undefined && baseline && isCleanUp(again, seen, baseline.seen);
+  return isPlanned === true ? undefined : again;
+}
+
+/** From this request on the run ends as the baseline does, and it has not sent the request more often. */
+function isCleanUp(request: Seen, seen: readonly Seen[], usual: readonly Seen[]): boolean {
+  const countIn = (run: readonly Seen[]): number =>
+    run.filter(({ name }) => name === request.name).length;
+  const end = seen.slice(seen.indexOf(request));
+  return (
+    countIn(seen) <= countIn(usual) &&
+    end.every(({ name, answer }, i) => {
+      const other = usual.at(i - end.length);
+      return name === other?.name && (i > 0 || isSameOutcome(answer, other.answer));
+    })
+  );
+}
+
+/** A clean-up finds fewer keys after a test that ended early. */
+function isSameOutcome(one: string | undefined, other: string | undefined): boolean {
+  const isCount = (answer = ''): boolean => /\bkeys?\b|^(found|deleted)$/.test(answer);
+  return one === other || (isCount(one) && isCount(other));
 }
 
 /** The first request after `hit` that has written one of its keys. */

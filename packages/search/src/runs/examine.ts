@@ -1,6 +1,7 @@
 // Whether a program survives a failure: one that fails with it is tried again, with and without, until it is clear
 // whether the failure is the cause.
 import type { Failure } from '@corral/witness';
+import { isReached } from './attempt.js';
 import type { Attempt } from './attempt.js';
 
 export type Outcome = {
@@ -14,6 +15,8 @@ export type Outcome = {
   readonly plainTries: number;
   /** The last one that failed, else the last one. */
   readonly shown: Attempt;
+  /** The request belongs to the set-up or clean-up that the tests share. */
+  readonly isShared?: boolean;
 };
 
 type Counts = Pick<Outcome, 'failed' | 'tries' | 'plainFailed' | 'plainTries'>;
@@ -26,7 +29,7 @@ const sure = { regular: 0.03, irregular: 0.01 };
 const hopeless = { tries: 6, chance: 0.2 };
 const triesMost = 12;
 
-/** All runs of a search without a failure. They are alike, whatever is examined. */
+/** All baseline runs of one test. They are alike, whatever is examined. */
 export type PlainRuns = {
   tries: number;
   failed: number;
@@ -34,59 +37,60 @@ export type PlainRuns = {
   shown?: Attempt;
 };
 
-/** Adds its runs without the failure to `plain`. A run that `signal` has cut says nothing, and is not counted. */
-export async function examine(
-  failure: Failure,
-  run: (failure?: Failure) => Promise<Attempt>,
-  { signal, plain }: { readonly signal?: AbortSignal; readonly plain: PlainRuns },
+/** The outcome of the first run with a fault. A failure is `unclear` until `confirm` has repeated it. */
+export function outcomeOf(failure: Failure, shown: Attempt, plain: PlainRuns): Outcome {
+  const tries = isReached(shown) ? 1 : 0;
+  const failed = shown.code === 0 ? 0 : tries;
+  const verdict = tries === 0 ? 'missed' : failed === 0 ? 'survived' : 'unclear';
+  return { failure, verdict, failed, tries, shown, ...baselineCounts(plain) };
+}
+
+/**
+ * Goes on from the counts of `before`, and adds its runs without the fault to `plain`. `run` gives undefined when the
+ * search is over.
+ */
+export async function confirm(
+  before: Outcome,
+  run: (failure?: Failure) => Promise<Attempt | undefined>,
+  plain: PlainRuns,
 ): Promise<Outcome> {
-  const counts = { failed: 0, tries: 0 };
-  /** Its own ones: what passed before may fail in each run since. */
+  let { failed, tries, shown } = before;
+  /** Its own baseline runs: what passed before may fail in each run since. */
   const since = { tries: 0, failed: 0 };
-  let shown: Attempt | undefined;
-  const isCut = (): boolean => signal?.aborted === true;
-  const again = async (): Promise<Attempt> => {
-    const attempt = await run(failure);
-    if (isCut() || !isReached(attempt)) return attempt;
-    counts.tries += 1;
-    if (attempt.code !== 0) counts.failed += 1;
-    if (attempt.code !== 0 || shown === undefined) shown = attempt;
-    return attempt;
+  const outcome = (verdict: Outcome['verdict']): Outcome => {
+    return { ...before, verdict, failed, tries, shown, ...baselineCounts(plain) };
   };
-  const runPlainly = async (): Promise<void> => {
-    const attempt = await run();
-    if (isCut()) return;
-    const failed = attempt.code === 0 ? 0 : 1;
-    if (failed === 0) plain.shown = attempt;
-    for (const runs of [plain, since]) {
-      runs.tries += 1;
-      runs.failed += failed;
-    }
-  };
-  const outcome = (verdict: Outcome['verdict'], last: Attempt): Outcome => {
-    const { tries: plainTries, failed: plainFailed } = plain;
-    return { failure, verdict, ...counts, plainTries, plainFailed, shown: shown ?? last };
-  };
-  let first = await again();
-  // A command that fails by itself has other orders in each run, and may have this one in the next.
-  for (let i = 1; i < triesFirst && counts.tries === 0 && plain.failed > 0 && !isCut(); i += 1) {
-    first = await again();
-  }
-  if (counts.tries === 0) return outcome('missed', first);
-  if (first.code === 0) return outcome('survived', first);
-  let missed = 0;
-  while (missed < triesMost && !isCut()) {
+  for (let missed = 0; missed < triesMost;) {
     if (since.tries > 0) {
-      if (isCause(outcome('broken', first))) return outcome('broken', first);
-      if (counts.tries >= triesMost) break;
-      if (counts.tries >= hopeless.tries && !isSuspect(outcome('unclear', first))) break;
-      const chance = chanceOf({ ...counts, plainTries: since.tries, plainFailed: since.failed });
-      if (counts.tries >= hopeless.tries && since.failed > 0 && chance > hopeless.chance) break;
+      if (isCause(outcome('broken'))) return outcome('broken');
+      if (tries >= triesMost) break;
+      if (tries >= hopeless.tries && !isSuspect(outcome('unclear'))) break;
+      const chance = chanceOf({ failed, tries, ...baselineCounts(since) });
+      if (tries >= hopeless.tries && since.failed > 0 && chance > hopeless.chance) break;
     }
-    if (counts.tries >= triesFirst && since.tries <= counts.tries - triesFirst) await runPlainly();
-    else if (!isReached(await again())) missed += 1;
+    // Baseline runs are the quick ones where the fault makes the test hang.
+    const needsBaseline = since.tries <= tries - triesFirst || plain.tries <= triesFirst;
+    const isBaseline = tries >= triesFirst && needsBaseline;
+    const attempt = await run(isBaseline ? undefined : before.failure);
+    if (attempt === undefined) break;
+    const failing = attempt.code === 0 ? 0 : 1;
+    if (isBaseline) {
+      for (const runs of [plain, since]) {
+        runs.tries += 1;
+        runs.failed += failing;
+      }
+      if (failing === 0) plain.shown = attempt;
+    } else if (isReached(attempt)) {
+      tries += 1;
+      failed += failing;
+      if (failing === 1) shown = attempt;
+    } else missed += 1;
   }
-  return outcome('unclear', first);
+  return outcome('unclear');
+}
+
+function baselineCounts({ tries, failed }: PlainRuns): Pick<Counts, 'plainTries' | 'plainFailed'> {
+  return { plainTries: tries, plainFailed: failed };
 }
 
 /** By all runs without a failure that there have been since: a search judges its findings by these in the end. */
@@ -127,20 +131,3 @@ function ways(all: number, some: number): number {
   for (let i = 1; i <= some; i += 1) count = (count * (all - some + i)) / i;
   return count;
 }
-
-function isReached({ failure, seen }: Attempt): boolean {
-  const hits = seen.filter((one) => one.failure !== undefined).length;
-  return failure?.kind === 'late-start' || hits >= (failure?.times ?? 1);
-}
-
-/** Its program ended with the error that the failure gave it, and asked for nothing more. */
-export function givesUp({ shown: { seen, output, isHung } }: Outcome): boolean {
-  const at = seen.findIndex(({ failure }) => failure !== undefined);
-  // A program that was killed has given nothing up.
-  const isLast = at === seen.length - 1 && seen[at]?.failure?.startsWith('killed-') !== true;
-  return !isHung && isLast && output.some(({ text }) => injected.test(text));
-}
-
-/** As clients of several languages word it. */
-const injected =
-  /unavailable|econnre(set|fused)|connection (reset|refused|closed|aborted)|socket hang ?up|\beof\b|no leader|transport|remote end closed/i;

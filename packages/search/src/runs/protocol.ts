@@ -1,5 +1,6 @@
 // A search and its reports know the protocol of a program by these interfaces.
-import type { Failure, ProtocolName, Vocabulary } from '@corral/witness';
+import type { Remedy } from '@corral/kit';
+import type { Failure, ProtocolName, Seen, Vocabulary } from '@corral/witness';
 import type { Attempt } from './attempt.js';
 
 export interface Protocol {
@@ -10,7 +11,30 @@ export interface Protocol {
   choose(plain: readonly Attempt[], vocabulary: Vocabulary): Choice;
   /** For a command that passed, and sent nothing that could fail. */
   unasked(plain: readonly Attempt[]): Error;
+  /** False where every test would start a server of its own: then the whole command is the unit of a search. */
+  readonly runsTestsAlone: boolean;
+  /** What to do when no request arrives at all; undefined where `unasked` says it. */
+  readonly unreachable?: { readonly said: string; readonly remedies: readonly Remedy[] };
+  /** From 0 for the faults that find most bugs, to about 10. Without it, the order of `cases` counts. */
+  tierOf?(failure: Failure, request: Seen | undefined): number;
+  /** Without it, every failed run is a finding. */
+  signsOf?(shown: Attempt): Signs;
 }
+
+/** What the requests of a failed run show. */
+export type Signs = {
+  /**
+   * `error`: one request failed, which a retry would repair. `outage`: requests failed or waited for a while. `stream`: a
+   * watch or a renewal ended. `loss`: the application lost something, and may be told so. `order`: no error at all.
+   */
+  readonly nature: 'error' | 'outage' | 'stream' | 'loss' | 'order';
+  /** Matches the injected error, as clients word it. */
+  readonly error?: RegExp;
+  /** The trace proves that the application misbehaved. */
+  readonly harm?: { readonly evidence: 'own-write' | 'lost-lease'; readonly said: string };
+  /** The application never tried what would have ended the outage for it, such as another member. */
+  readonly hasGivenUp?: boolean;
+};
 
 export type Choice = {
   /** The best first. */

@@ -17,7 +17,7 @@ describe('the page of a finding', () => {
     const { command, found } = recorded();
     const html = pageOf(found, command);
     const told = [
-      '1 of 8 failures breaks your program',
+      '1 finding, from 1 of 8 faults',
       'The response to this request was lost, after etcd had applied it:',
       'each letter is sent',
       '- &#39;to Ann&#39;,',
@@ -102,10 +102,10 @@ it('a search without findings has a page that says what it has shown', () => {
   const { failure } = survived;
 
   expect(wordsOf(pageOf(findingsOf([survived], [], new Set())))).toMatch(
-    /✓ Your program survived the failure Survived: 1 Put a#1=refused/,
+    /✓ Your application survived the fault Survived: 1 Put a#1=refused/,
   );
   expect(wordsOf(pageOf(findingsOf([survived], [failure, failure], new Set())))).toMatch(
-    /\? Too little was tried: your program survived 1 of 3 failures/,
+    /\? Too little was tried: no finding in 1 of 3 faults/,
   );
 });
 

@@ -2,7 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Failure, FailureKind, Seen, Sort } from '@corral/witness';
+import { namedBy } from '@corral/witness';
+import type { Failure, FailureKind, Seen, Sort, Vocabulary } from '@corral/witness';
 import type { Findings } from '../../src/findings/findings.js';
 import { findingsOf } from '../../src/findings/findings.js';
 import { writeFindingsPage } from '../../src/report/page/page.js';
@@ -12,7 +13,11 @@ import type { Outcome } from '../../src/runs/examine.js';
 const sorts: Readonly<Record<string, Sort>> = { Get: 'read', Watch: 'watch', Event: 'event' };
 
 /** Each line is a request: `A: Put stock -> taken !answer-lost`. A millisecond lies between two of them. */
-export function runOf(text: string, given: Partial<Attempt> = {}): Attempt {
+export function runOf(
+  text: string,
+  given: Partial<Attempt> = {},
+  vocabulary?: Vocabulary,
+): Attempt {
   const counts = new Map<string, number>();
   const lines = text.split('\n').filter((line) => line.trim() !== '');
   const seen = lines.map((line, at): Seen & { readonly client?: string } => {
@@ -30,7 +35,7 @@ export function runOf(text: string, given: Partial<Attempt> = {}): Attempt {
       count,
       answer,
       sort,
-      parts: [],
+      parts: key === '' ? [name] : [`${word} `, key, name.slice(word.length + 1 + key.length)],
       keys,
       ...(client === undefined ? {} : { client }),
       ...(failure === undefined ? {} : { failure: failure as FailureKind }),
@@ -45,7 +50,12 @@ export function runOf(text: string, given: Partial<Attempt> = {}): Attempt {
     lengthMs: lines.length,
     output: [],
   };
-  return { failure: undefined, ...ended, seen, ...given };
+  return {
+    failure: undefined,
+    ...ended,
+    seen: vocabulary ? namedBy(vocabulary, seen) : seen,
+    ...given,
+  };
 }
 
 /** The run fails by the failure in it. */
@@ -76,5 +86,6 @@ export function pageOf(found: Findings, command: readonly string[] = ['go', 'tes
 export function recorded(): { readonly command: readonly string[]; readonly found: Findings } {
   const file = join(import.meta.dirname, '../page/jobs.json');
   const { command, found } = JSON.parse(readFileSync(file, 'utf8')) as ReturnType<typeof recorded>;
-  return { command, found: { ...found, ofTest: [], problems: [] } };
+  const outcomes = [...found.findings.map(({ outcome }) => outcome), ...found.survived];
+  return { command, found: findingsOf(outcomes, [], new Set(), { plain: found.plain! }) };
 }

@@ -1,6 +1,7 @@
 // What keys have in common from run to run. The rest of a key, such as a random name or a time, is `*`.
 import type { Parts } from './phrase.js';
 import { keysOf, withKeys } from './phrase.js';
+import type { Seen } from './seen.js';
 
 /** Plain data, which may be kept in a file. */
 export type Vocabulary = {
@@ -102,4 +103,17 @@ function shapeOf(part: string, words: ReadonlySet<string>): string {
 function inEach(runs: readonly ReadonlySet<string>[]): readonly string[] {
   const [first = new Set<string>(), ...others] = runs;
   return [...first].filter((one) => others.every((run) => run.has(one)));
+}
+
+/** The requests of a run, with the names and counts that they would have had with this vocabulary. */
+export function namedBy(vocabulary: Vocabulary, run: readonly Seen[]): readonly Seen[] {
+  const names = new Names(vocabulary);
+  const counts = new Map<string, number>();
+  return run.map((seen) => {
+    const name = names.nameOf(seen.parts);
+    const counted = seen.isSpared === true ? `\0${name}` : name;
+    const count = (counts.get(counted) ?? 0) + 1;
+    counts.set(counted, count);
+    return { ...seen, name, count };
+  });
 }

@@ -57,7 +57,9 @@ export class EtcdStage implements OpenStage {
     this.#addresses = addresses;
     this.#ports = ports;
     this.#parts = parts;
-    const isNamed = options.flags.port !== undefined || options.flags.env !== undefined;
+    const isNamed =
+      options.flags.port !== undefined ||
+      (options.flags.env ?? []).some((one) => /\{(urls?|port)\}/.test(one));
     this.usualPort = isNamed
       ? undefined
       : { number: etcdPort, take: () => ports.tryToAdd(etcdPort) };

@@ -1,30 +1,27 @@
 // One finding: what the test says, the picture of the run, and how to see it again.
 import { escapeHtml } from '@corral/checker';
+import { assertionOf, placeOf } from '../../findings/assertion.js';
 import type { Finding } from '../../findings/findings.js';
 import type { Attempt } from '../../runs/attempt.js';
-import { failedTests, reasonIn } from '../../runners/output.js';
 import { idOf } from '../../runs/failure-id.js';
 import { adviceOn } from '../advice.js';
+import { againWith } from '../again.js';
+import type { Origin } from '../again.js';
 import { asTest } from '../as-test.js';
-import { againWith } from '../finding.js';
-import { wordsOf } from '../words.js';
+import { howItEnded, wordsOf } from '../words.js';
 import { drawRuns } from './picture.js';
 
-const reasonMost = 10;
-
-export type Told = {
+export type Told = Origin & {
   /** Of its part of the page. */
   readonly id: string;
+  /** For a run that has no baseline of its own. */
   readonly plain: Attempt | undefined;
-  readonly command: readonly string[];
-  /** Those of the command line that say what the cluster was. */
-  readonly options: readonly string[];
 };
 
 export function renderFinding(finding: Finding, told: Told): string {
   const { outcome, alike } = finding;
   const { failure, shown } = outcome;
-  const { id, plain, command, options } = told;
+  const { id, plain, command } = told;
   const sentences = adviceOn(finding);
   const test = asTest(failure, command, shown);
   const name =
@@ -38,8 +35,8 @@ export function renderFinding(finding: Finding, told: Told): string {
     name,
     `<div class="facts">${renderHarm(shown)}`,
     `<div>${sentences.map((line) => `<p>${escapeHtml(line)}</p>`).join('')}</div></div>`,
-    drawRuns(shown, plain, `${id}-difference`),
-    renderCode('Again', againWith(failure, command, options)),
+    drawRuns(shown, shown.baseline ?? plain, `${id}-difference`),
+    renderCode('Again', againWith(outcome, told)),
     test === undefined ? '' : renderCode(test.where, test.lines.join('\n')),
     others.length === 0
       ? ''
@@ -55,17 +52,16 @@ function renderCode(where: string, code: string): string {
 /** What was lost or doubled, in the output of most test runners. They explain their signs in such a line, too. */
 const isChange = /^\s*[-+] (?!\s*(?:actual|expected|received)\b)/i;
 
-function renderHarm({ output, code, isHung, lengthMs }: Attempt): string {
-  const lines = output.map(({ text }) => text);
-  const tests = failedTests(lines).map((test) => `<b>${escapeHtml(test)}</b>`);
-  const reason = reasonIn(lines, reasonMost).map((line) => {
+function renderHarm(shown: Attempt): string {
+  const assertion = assertionOf(shown);
+  const tests = assertion.tests.map((test) => `<b>${escapeHtml(test)}</b>`);
+  const reason = assertion.message.map((line) => {
     const text = escapeHtml(line);
     return isChange.test(line) ? `<b>${text}</b>` : text;
   });
-  const end = isHung
-    ? `did not end, and was stopped after ${(lengthMs / 1000).toFixed(1)} s (--limit gives it more)`
-    : `ended with ${code}`;
   const names = tests.length === 0 ? '' : `: ${tests.join(', ')}`;
+  const place = placeOf(assertion);
+  const where = place === undefined ? '' : `, at <code>${escapeHtml(place)}</code>`;
   const why = reason.length === 0 ? '' : `<pre>${reason.join('\n')}</pre>`;
-  return `<div class="harm"><p>Your test ${end}${names}</p>${why}</div>`;
+  return `<div class="harm"><p>Your test ${howItEnded(shown)}${names}${where}</p>${why}</div>`;
 }

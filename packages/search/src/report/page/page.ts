@@ -1,31 +1,34 @@
 // The findings of a search as one HTML file.
 import { writeFileSync } from 'node:fs';
 import { escapeHtml, htmlPage } from '@corral/checker';
-import type { Failure } from '@corral/witness';
-import type { Findings } from '../../findings/findings.js';
-import { judge } from '../../findings/verdict.js';
-import type { Outcome } from '../../runs/examine.js';
-import { idOf } from '../../runs/failure-id.js';
-import { wordsOf } from '../words.js';
+import { outcomesOf } from '../../findings/findings.js';
+import type { Finding, Findings } from '../../findings/findings.js';
+import { isFresh, judge } from '../../findings/verdict.js';
+import { isSuspect } from '../../runs/examine.js';
+import { againWith } from '../again.js';
+import type { Origin } from '../again.js';
+import { briefly, lineOfAside, sentenceOnTests, sentenceOnTime } from '../coverage.js';
+import { labelOf, passedUpSaid, ratesOf, whyMissed, wordsOf } from '../words.js';
 import { arrowSymbols } from './arrow-symbols.js';
 import { renderFinding } from './finding.js';
 import { pictureStyle } from './style.js';
 
-const signs = { broken: '✗', survived: '✓', untested: '?' };
+const signs = { broken: '✗', survived: '✓', 'passed-up': '↑', untested: '?' };
 
-/** `options` are those of the command line that say what the cluster was. */
+/** See `Origin` for the last three. */
 export function writeFindingsPage(
   path: string,
   found: Findings,
   command: readonly string[],
   options: readonly string[] = [],
+  variables: readonly string[] = [],
 ): void {
-  const broken = found.findings.filter(({ isAccepted }) => !isAccepted);
+  const origin = { command, options, variables };
+  const broken = found.findings.filter(isFresh);
   const title = ['corral try', ...options, '--', ...command].join(' ');
   const links = broken.map(({ outcome }, i) => {
-    const { failure } = outcome;
-    const { short } = wordsOf(outcome);
-    const text = failure.name === '' ? short : `${short}: ${failure.name}`;
+    const parts = [outcome.shown.test ?? '', wordsOf(outcome).short, outcome.failure.name];
+    const text = parts.filter((part) => part !== '').join(': ');
     return `<li><a href="#finding-${i + 1}">${escapeHtml(text)}</a></li>`;
   });
   const { verdict, said } = judge(found);
@@ -35,30 +38,55 @@ export function writeFindingsPage(
     `<h1><b>${signs[verdict]}</b> ${escapeHtml(said)}</h1>`,
     links.length > 1 ? `<nav aria-label="Findings"><ol>${links.join('')}</ol></nav>` : '',
     ...broken.map((finding, i) =>
-      renderFinding(finding, { id: `finding-${i + 1}`, plain: found.plain, command, options }),
+      renderFinding(finding, { id: `finding-${i + 1}`, plain: found.plain, ...origin }),
     ),
+    renderToReview(found.toReview.filter(isFresh), origin),
     ...restOf(found),
   ];
   writeFileSync(path, htmlPage(title, body, pictureStyle));
 }
 
+function renderToReview(toReview: readonly Finding[], origin: Origin): string {
+  if (toReview.length === 0) return '';
+  const items = toReview.map(({ outcome, alike, ranking }) => {
+    const more = alike.length === 0 ? '' : `, and ${alike.length} more`;
+    return [
+      `<h3><code>${escapeHtml(labelOf(outcome))}</code>${more}</h3>`,
+      `<p>${escapeHtml(briefly(outcome.shown))}</p>`,
+      `<p>${escapeHtml(`${ranking.said}; ${ratesOf(outcome)}`)}</p>`,
+      `<pre class="command">${escapeHtml(againWith(outcome, origin))}</pre>`,
+    ].join('');
+  });
+  return `<section class="finding"><h2><b>?</b> To review</h2>${items.join('\n')}</section>`;
+}
+
 function restOf(found: Findings): readonly string[] {
-  const failures = (outcomes: readonly Outcome[]): readonly Failure[] =>
-    outcomes.map(({ failure }) => failure);
-  const accepted = found.findings.filter(({ isAccepted }) => isAccepted);
-  const lists: readonly (readonly [string, readonly Failure[]])[] = [
-    ['Survived', failures(found.survived)],
-    ['No clear answer', failures(found.unclear)],
-    ['Did not come again', failures(found.missed)],
-    ['Accepted', failures(accepted.flatMap(({ outcome, alike }) => [outcome, ...alike]))],
-    ['No time for them, --time gives more', found.untried],
-    ['Not tried, of requests like these', found.similar],
-    ['Not tried, of requests that your test seems to send', found.ofTest],
+  const { passedUp, coverage } = found;
+  const accepted = [...found.findings, ...found.toReview].filter(({ isAccepted }) => isAccepted);
+  const lists: readonly (readonly [string, readonly string[]])[] = [
+    ['Survived', found.survived.map(labelOf)],
+    ['Passed up', passedUp.map((one) => `${labelOf(one)}: ${briefly(one.shown)}`)],
+    ['No clear result', found.unclear.filter((one) => !isSuspect(one)).map(labelOf)],
+    ['Not injected', found.missed.map((one) => `${labelOf(one)}: ${whyMissed(one)}`)],
+    ['Accepted', accepted.flatMap(outcomesOf).map(labelOf)],
+    ['Tests that were set aside', coverage?.setAside.map(lineOfAside) ?? []],
+    ['No time for these tests', coverage?.unrun.map((test) => test ?? 'the command') ?? []],
+    ['No time for these faults', found.untried.map(labelOf)],
+    ['Not tried, at similar requests', found.similar.map(labelOf)],
+    ['Not tried, at requests that your test seems to send', found.ofTest.map(labelOf)],
   ];
-  return lists
-    .filter(([, some]) => some.length > 0)
-    .map(([name, some]) => {
-      const items = some.map((one) => `<li><code>${escapeHtml(idOf(one))}</code></li>`).join('');
-      return `<details><summary>${name}: ${some.length}</summary><ul>${items}</ul></details>`;
-    });
+  const sentences = [
+    passedUp.length === 0 ? undefined : `↑ ${passedUpSaid(passedUp.length)}`,
+    coverage && sentenceOnTests(coverage),
+    sentenceOnTime(found),
+  ];
+  return [
+    ...lists
+      .filter(([, some]) => some.length > 0)
+      .map(([name, some]) => {
+        const items = some.map((one) => `<li><code>${escapeHtml(one)}</code></li>`).join('');
+        return `<details><summary>${name}: ${some.length}</summary><ul>${items}</ul></details>`;
+      }),
+    ...sentences.flatMap((one) => (one === undefined ? [] : `<p>${escapeHtml(one)}</p>`)),
+  ];
 }

@@ -1,0 +1,127 @@
+// The flags of `corral try`, checked before a cluster boots.
+import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { dirname, resolve } from 'node:path';
+import { errorMessage } from '@corral/kit';
+import { readAccepted, readId } from '@corral/search';
+import type { Shard } from '@corral/search';
+import { failureKinds } from '@corral/witness';
+import type { Failure, FailureKind } from '@corral/witness';
+import type { Context } from '../../context/context.js';
+import { outputForm } from '../../options/forms.js';
+import type { ResultForm } from '../../options/forms.js';
+import { duration, whole } from '../../options/options.js';
+import { protocolNameOf } from '../../protocols/choose.js';
+import { UsageError } from '../../render/error.js';
+import { checkBootFlags } from '../../temporary-cluster/boot.js';
+import type { SearchFlags } from '../../temporary-cluster/protocol.js';
+
+export type TryFlags = SearchFlags & {
+  readonly time?: string;
+  readonly limit?: string;
+  readonly only: readonly string[];
+  /** A part of the command line of the program that may be killed. */
+  readonly kill?: string;
+  readonly test?: string;
+  /** A shell command that prints the names of the tests. */
+  readonly list?: string;
+  readonly strict?: boolean;
+  readonly shard?: string;
+  readonly accept?: boolean;
+  readonly junit?: string;
+  readonly page?: string;
+};
+
+export const acceptedName = 'corral-try.json';
+const searchMs = 300_000;
+
+export type Wishes = {
+  readonly shard: Shard | undefined;
+  readonly isStrict: boolean;
+  readonly form: ResultForm;
+  readonly jobs: number;
+  readonly only: readonly Failure[];
+  readonly timeMs: number;
+  readonly limitMs: number | undefined;
+  readonly accepted: ReadonlySet<string>;
+  readonly junitPath: string | undefined;
+  readonly pagePath: string | undefined;
+};
+
+/** All that can be wrong with them is said before a cluster boots. Throws UsageError. */
+export function wishesOf(flags: TryFlags, context: Context): Wishes {
+  checkBootFlags(flags);
+  // Each has its members and the command.
+  const usualJobs = Math.max(1, Math.floor(availableParallelism() / 2));
+  const jobs = whole('--jobs', flags.jobs ?? String(usualJobs));
+  if (jobs === 0) throw new UsageError('--jobs 0: at least one is needed');
+  if (flags.kill?.trim() === '') throw new UsageError('--kill: a part of a command line is needed');
+  const only = flags.only.map((text) => readOnly(text, failureKinds[protocolNameOf(flags)]));
+  if (flags.kill === undefined && only.some(({ kind }) => kind.startsWith('killed-'))) {
+    throw new UsageError(
+      'killed-before and killed-after need --kill WORD, which says what may die',
+    );
+  }
+  return {
+    form: outputForm(flags),
+    jobs,
+    only,
+    shard: readShard(flags),
+    isStrict: flags.strict === true,
+    ...patienceOf(flags),
+    accepted: readAccepted(resolve(context.folder, acceptedName)),
+    junitPath: reportPath('--junit', flags.junit, context),
+    pagePath: reportPath('--page', flags.page, context),
+  };
+}
+
+/** People stop at a single fault with a debugger: with --only, neither a run nor the search ends by itself. */
+function patienceOf(flags: TryFlags): {
+  readonly timeMs: number;
+  readonly limitMs: number | undefined;
+} {
+  const { time, limit, only } = flags;
+  const [usualTimeMs, usualLimitMs] =
+    only.length > 0 ? [Infinity, Infinity] : [searchMs, undefined];
+  return {
+    timeMs: time === undefined ? usualTimeMs : duration('--time', time),
+    limitMs: limit === undefined ? usualLimitMs : duration('--limit', limit),
+  };
+}
+
+/** A result that cannot be written would cost a whole search. Throws UsageError. */
+function reportPath(
+  option: string,
+  name: string | undefined,
+  { folder }: Context,
+): string | undefined {
+  if (name === undefined) return undefined;
+  const path = resolve(folder, name);
+  try {
+    mkdirSync(dirname(path), { recursive: true });
+    accessSync(dirname(path), constants.W_OK);
+    if (!existsSync(path) || statSync(path).isFile()) return path;
+  } catch (error) {
+    throw new UsageError(`${option} ${name}: ${errorMessage(error)}`);
+  }
+  throw new UsageError(`${option} ${name}: that is no file`);
+}
+
+function readOnly(text: string, kinds: readonly FailureKind[]): Failure {
+  const failure = readId(text, kinds);
+  if (failure !== undefined) return failure;
+  throw new UsageError(
+    `--only '${text}': NAME#COUNT=FAULT is needed, as a finding has it. FAULT is one of ${kinds.join(', ')}`,
+  );
+}
+
+function readShard({ shard, only }: TryFlags): Shard | undefined {
+  if (shard === undefined) return undefined;
+  if (only.length > 0)
+    throw new UsageError('--shard splits a search, and --only makes none: leave one out');
+  const [index = 0, count = 0] = /^(\d{1,6})\/(\d{1,6})$/.exec(shard)?.slice(1).map(Number) ?? [];
+  if (index >= 1 && index <= count) return { index, count };
+  throw new UsageError(
+    `--shard ${shard}: INDEX/COUNT is needed, from 1/8 to 8/8 for eight machines`,
+  );
+}

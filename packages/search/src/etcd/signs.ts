@@ -1,0 +1,77 @@
+// What the requests of a failed run show about a client of etcd.
+import { conditionUnmet, injectedMark } from '@corral/witness';
+import type { EtcdSeen, FailureKind } from '@corral/witness';
+import { hitOf, linesOf, retryOf } from '../runs/attempt.js';
+import type { Attempt } from '../runs/attempt.js';
+import type { Signs } from '../runs/protocol.js';
+
+/** A connection that ends carries no text, so clients find their own words for it. */
+const connectionErrors = [
+  injectedMark,
+  'unavailable',
+  'econnre(set|fused)',
+  'epipe|broken pipe',
+  'connection ?(was )?(reset|refused|closed|aborted|failed|dropped|error|lost)',
+  '(failed|unable) to connect|could(n.t| not) connect|failure when receiving|empty reply',
+  'socket (hang ?up|closed)|other side closed|remote end closed|premature close|fetch failed',
+  '\\beof\\b|transport is closing|transport error|rst_stream|server stopped',
+  'circuit ?breaker',
+];
+const outageErrors = ['no leader', 'leader changed', 'request timed out', 'deadline.?exceeded'];
+const leaseError =
+  /lease\b.{0,40}\b(not found|expired|invalid|revoked|gone|lost)|LeaseInvalid|session (is |has )?(expired|closed)/i;
+
+const anyOf = (...words: readonly string[]): RegExp => new RegExp(words.join('|'), 'i');
+const connection = anyOf(...connectionErrors);
+const outage = { nature: 'outage', error: anyOf(...connectionErrors, ...outageErrors) } as const;
+
+const natures: Readonly<Record<FailureKind<'etcd'>, Signs>> = {
+  'answer-lost': { nature: 'error', error: connection },
+  refused: { nature: 'error', error: connection },
+  'lease-expired': { nature: 'loss', error: leaseError },
+  'watch-ended': { nature: 'stream', error: connection },
+  'renewal-lost': { nature: 'stream', error: connection },
+  'watch-compacted': { nature: 'stream', error: anyOf(...connectionErrors, 'compacted') },
+  'leader-killed': outage,
+  'no-leader': outage,
+  unavailable: outage,
+  'late-start': outage,
+  overtaken: { nature: 'order' },
+  'killed-before': { nature: 'order' },
+  'killed-after': { nature: 'order' },
+};
+
+export function signsOf(shown: Attempt): Signs {
+  const kind = shown.failure?.kind as FailureKind<'etcd'>;
+  const harm = ownWrite(shown) ?? lostLease(shown);
+  const hasGivenUp = kind === 'leader-killed' && shown.seen.at(-1) === hitOf(shown);
+  return { ...natures[kind], ...(harm && { harm }), hasGivenUp };
+}
+
+function ownWrite(shown: Attempt): Signs['harm'] {
+  const hit = hitOf(shown);
+  if (hit?.failure !== 'answer-lost' || (hit.wrote ?? []).length === 0) return undefined;
+  const retries = shown.seen.filter(({ failure }) => failure !== undefined).slice(1);
+  const retry = retries.at(-1) ?? retryOf(hit, shown);
+  if (retry?.answer !== conditionUnmet) return undefined;
+  const said = "The application mistook its own write for another's.";
+  return { evidence: 'own-write', said };
+}
+
+function lostLease(shown: Attempt): Signs['harm'] {
+  const seen: readonly EtcdSeen[] = shown.seen;
+  if (shown.failure?.kind !== 'lease-expired') return undefined;
+  const late = seen.find(({ isAfterLeaseLoss }) => isAfterLeaseLoss === true);
+  if (late !== undefined) {
+    const said = `The application went on writing after it had lost its lease: ${late.text}`;
+    return { evidence: 'lost-lease', said };
+  }
+  const refused = seen.find(
+    ({ sort, name, answer = '' }) =>
+      sort === 'write' && !name.startsWith('Lease') && leaseError.test(answer),
+  );
+  if (refused === undefined || linesOf(shown).some((line) => leaseError.test(line)))
+    return undefined;
+  const said = `etcd refused a write because its lease was gone, and the application did not report that: ${refused.text}`;
+  return { evidence: 'lost-lease', said };
+}

@@ -1,0 +1,30 @@
+// What a failed run says of itself: which test, which assertion, and where.
+import { failedTests, placeIn, reasonIn } from '../runners/output.js';
+import { linesOf } from '../runs/attempt.js';
+import type { Attempt } from '../runs/attempt.js';
+
+const linesMost = 10;
+
+export type Assertion = {
+  /** The id of the test; for a whole command, the names of the failed tests in its output. */
+  readonly tests: readonly string[];
+  readonly message: readonly string[];
+  readonly file?: string | undefined;
+  readonly line?: number | undefined;
+};
+
+export function assertionOf(run: Attempt): Assertion {
+  const lines = linesOf(run);
+  const tests = run.test === undefined ? failedTests(lines).toSorted() : [run.test];
+  const failure = run.result?.failure;
+  if (failure === undefined) {
+    const place = run.isHung ? undefined : placeIn(lines);
+    return { tests, message: reasonIn(lines, linesMost), ...place };
+  }
+  const message = failure.message.split('\n').filter((line) => line.trim() !== '');
+  return { tests, message: message.slice(0, linesMost), file: failure.file, line: failure.line };
+}
+
+export function placeOf({ file, line }: Assertion): string | undefined {
+  return file === undefined || line === undefined ? file : `${file}:${line}`;
+}

@@ -1,0 +1,134 @@
+// Tells a bug from an error that was passed up to the test, by the failed run and by what the application survives.
+import { masked } from '../plan/shapes.js';
+import { hasCrashedOutsideTest } from '../runners/output.js';
+import { hitOf, linesOf, retryOf } from '../runs/attempt.js';
+import type { Attempt } from '../runs/attempt.js';
+import type { Outcome } from '../runs/examine.js';
+import type { Protocol, Signs } from '../runs/protocol.js';
+import { assertionOf } from './assertion.js';
+
+export type Rank = 'finding' | 'to-review' | 'passed-up';
+
+const ranks = {
+  /** With `--strict` or `--only`, and in a protocol whose runs have no signs. */
+  'test-failed': 'finding',
+  'own-write': 'finding',
+  'lost-lease': 'finding',
+  hung: 'finding',
+  crashed: 'finding',
+  'wrong-result': 'finding',
+  'gave-up': 'finding',
+  'timed-out': 'to-review',
+  unexplained: 'to-review',
+  unconfirmed: 'to-review',
+  'injected-error': 'passed-up',
+} as const satisfies Record<string, Rank>;
+
+export type Evidence = keyof typeof ranks;
+export type Ranking = { readonly rank: Rank; readonly evidence: Evidence; readonly said: string };
+export type Ranker = (failed: Outcome) => Ranking;
+
+/**
+ * Libraries that pass errors up survived up to half of the faults at their writes, since clients retry some by themselves.
+ * One more fault is counted as lost, so that a few lucky runs promise nothing.
+ */
+const survivedLeast = 2 / 3;
+
+export function rankingBy(evidence: Evidence, said: string): Ranking {
+  return { rank: ranks[evidence], evidence, said };
+}
+
+export const strictRanker: Ranker = () => rankingBy('test-failed', '');
+
+/** `all` are the outcomes of the search so far. */
+export function rankerOf(protocol: Protocol, all: readonly Outcome[]): Ranker {
+  const read = (shown: Attempt): Reading | undefined => readingOf(protocol, shown);
+  const judged = all.filter(({ verdict, isShared }) => verdict !== 'missed' && isShared !== true);
+  const atWrites = judged.filter(({ shown }) => read(shown)?.isErrorAtWrite === true);
+  return (outcome) => {
+    const reading = read(outcome.shown);
+    if (reading === undefined) return strictRanker(outcome);
+    const isOther = ({ failure, shown }: Outcome): boolean =>
+      failure.name !== outcome.failure.name || shown.test !== outcome.shown.test;
+    // Clients retry reads by themselves, so only writes show what an application promises for its writes.
+    const writes = atWrites.filter(isOther);
+    const isByWrites = writes.length > 1 || reading.isErrorAtWrite;
+    const others = isByWrites ? writes : judged.filter((one) => one !== outcome);
+    const survived = others.filter(({ verdict }) => verdict === 'survived').length;
+    const isInBody =
+      outcome.isShared !== true && outcome.shown.result?.failure?.phase === undefined;
+    const promise =
+      isInBody && survived / (others.length + 1) >= survivedLeast
+        ? `it survives ${survived} of ${others.length} other faults${isByWrites ? ' at writes' : ''}`
+        : undefined;
+    return rankOf(outcome.shown, reading, promise);
+  };
+}
+
+type Reading = Signs & {
+  readonly isErrorAtWrite: boolean;
+  /** The injected error is in the test's failure. */
+  readonly isReported: boolean;
+  /** It is somewhere in the output, where clients also log errors that they then retry. */
+  readonly isLogged: boolean;
+  readonly isRetried: boolean;
+};
+
+/** `promise` says why the application can be expected to survive a fault. */
+function rankOf(shown: Attempt, reading: Reading, promise: string | undefined): Ranking {
+  const { nature, harm, isReported, isLogged, isRetried } = reading;
+  const kind = shown.result?.failure?.kind;
+  if (harm !== undefined && !isReported) return rankingBy(harm.evidence, harm.said);
+  const isUnretried = nature === 'error' && !isRetried;
+  const isSingle = nature === 'error' && shown.failure?.times === undefined;
+  if (promise !== undefined && (reading.hasGivenUp === true || (isSingle && isReported))) {
+    return rankingBy('gave-up', `The application gave up at this request, although ${promise}.`);
+  }
+  // A test that waits for a thread or a goroutine hangs when that has ended with the error.
+  const isHung = shown.isHung && kind === undefined;
+  if (isReported || (isLogged && (isUnretried || (isHung && !isRetried)))) {
+    if (isReported || promise === undefined) return passedUp;
+  }
+  if (isHung) return rankingBy('hung', 'The application hung, and reported no error to the test.');
+  if (hasCrashedOutsideTest(linesOf(shown)) || (kind === 'crash' && !isUnretried)) {
+    return rankingBy('crashed', 'The application crashed, and not with the injected error.');
+  }
+  if (kind === 'timeout') {
+    return rankingBy('timed-out', 'the test timed out, and may just not wait long enough');
+  }
+  if (nature === 'order') {
+    return rankingBy('wrong-result', 'No request failed, and yet the result was wrong.');
+  }
+  if (promise !== undefined) {
+    const said = `The test failed, and not with the injected error. Otherwise ${promise}.`;
+    return rankingBy('wrong-result', said);
+  }
+  // An exception of the application's own making, right after a request that nobody retried.
+  if (isUnretried && kind === 'error') return passedUp;
+  return rankingBy('unexplained', 'the test failed, and not with the injected error');
+}
+
+const passedUp = rankingBy('injected-error', 'the test saw the injected error');
+
+/** A search ranks its failed runs again after each run. */
+const readings = new WeakMap<Attempt, Reading | undefined>();
+
+function readingOf(protocol: Protocol, shown: Attempt): Reading | undefined {
+  if (readings.has(shown)) return readings.get(shown);
+  const signs = protocol.signsOf?.(shown);
+  const hit = hitOf(shown);
+  const usual = new Set(shown.baseline && linesOf(shown.baseline).map(masked));
+  const showsError = (line: string): boolean =>
+    signs?.error?.test(line) === true && !usual.has(masked(line));
+  const message = shown.result?.failure?.message.split('\n');
+  const reading = signs && {
+    ...signs,
+    isErrorAtWrite: signs.nature === 'error' && hit?.sort === 'write' && !shown.failure?.times,
+    // The last lines of a run that was killed are whatever it logged last.
+    isReported: (message ?? (shown.isHung ? [] : assertionOf(shown).message)).some(showsError),
+    isLogged: linesOf(shown).some(showsError),
+    isRetried: hit !== undefined && retryOf(hit, shown) !== undefined,
+  };
+  readings.set(shown, reading);
+  return reading;
+}

@@ -1,0 +1,125 @@
+// The runs of a test without a fault: they tell which faults it gets, or why it gets none.
+import { ClusterError } from '@corral/kit';
+import type { Seen } from '@corral/witness';
+import { vocabularyOf } from '../plan/shapes.js';
+import { Subject } from '../plan/subject.js';
+import type { Aside } from '../plan/subject.js';
+import type { Attempt } from '../runs/attempt.js';
+import type { Stage } from '../runs/stage.js';
+import { named } from './listing.js';
+import type { Session } from './session.js';
+
+/** A test whose race is lost half of the time passes in one of so many, but for three searches in a hundred. */
+const failingRunsMost = 5;
+/** More baseline runs than one are made while they take no longer than this, nor than this part of a test's time. */
+const cheap = { ms: 20_000, part: 1 / 4 };
+/** One test of many that hangs without a fault must not use up the search. */
+const baselineLimit = { leastMs: 60_000, part: 1 / 5 };
+
+/** Runs the test without a fault, and plans its faults or sets it aside. False if the search was over before. */
+export async function takeBaselines(
+  session: Session,
+  stage: Stage,
+  subject: Subject,
+): Promise<boolean> {
+  do {
+    const order = { limitMs: limitOf(session, subject) };
+    const run = await session.runFairly(stage, subject, order, ({ code }) => code !== 0);
+    if (run === undefined) break;
+    if (splitIntoSubtests(session, subject, run)) return true;
+    subject.addBaseline(run);
+    const reason = unfitBy(run);
+    subject.aside = reason && { reason, shown: run };
+    if (reason !== undefined) return true;
+    creditCompiling(session, subject, run);
+  } while (needsMore(session, subject));
+  const failed = subject.baselines.findLast(({ code }) => code !== 0);
+  if (subject.passed.length === 0) {
+    if (failed === undefined || session.deadline.isOver) return false;
+    subject.aside = { reason: 'fails-alone', shown: failed };
+    return true;
+  }
+  subject.isRacy = failed !== undefined;
+  planFaults(session, subject);
+  if (failed !== undefined && subject.planned.length === 0) {
+    subject.aside = { reason: 'flaky', shown: failed };
+  }
+  return true;
+}
+
+export function planFaults({ wishes, plan, share }: Session, subject: Subject): void {
+  if (wishes.only.length > 0) subject.planOnly(wishes.only);
+  else subject.plan((planned) => share.hasFault?.(subject.test, planned) ?? true);
+  plan.compareTests();
+}
+
+/** The first run of a whole command may have compiled: the next one that passes tells for how long. */
+export function creditCompiling({ deadline }: Session, subject: Subject, run: Attempt): void {
+  const [first] = subject.baselines;
+  if (subject.test !== undefined || first === undefined || first === run || run.code !== 0) return;
+  if (subject.isCompiled) return;
+  subject.isCompiled = true;
+  deadline.giveBack(Math.max(0, first.lengthMs - run.lengthMs));
+}
+
+function limitOf({ wishes, plan, deadline }: Session, subject: Subject): number {
+  // The first run of a whole command may have to compile.
+  const isFirst = subject.test === undefined && subject.baselines.length === 0;
+  if (wishes.limitMs !== undefined && !isFirst) return wishes.limitMs;
+  if (plan.subjects.length === 1) return Infinity;
+  return Math.max(baselineLimit.leastMs, deadline.timeMs * baselineLimit.part);
+}
+
+function splitIntoSubtests({ wishes, plan }: Session, subject: Subject, run: Attempt): boolean {
+  const { test } = subject;
+  const wanted = wishes.suite?.test;
+  const subtests = (run.result?.subtests ?? []).filter(({ id }) => id !== test?.id);
+  if (test === undefined || test.id === wanted) return false;
+  if (wanted === undefined && subtests.length === 0) return false;
+  const tests = wanted === undefined ? subtests : named(wanted, subtests);
+  plan.remove(subject);
+  plan.add(tests.map((one) => new Subject(one, wishes.protocol)));
+  return true;
+}
+
+function unfitBy({ result, code, isHung, test }: Attempt): Aside['reason'] | undefined {
+  if (result?.isRetried === true) return 'retried';
+  if (isHung && test !== undefined) return 'too-slow';
+  if (code !== 0 || result === undefined) return undefined;
+  return result.status === 'skipped' || result.status === 'not-run' ? result.status : undefined;
+}
+
+function needsMore({ wishes, plan, deadline, share }: Session, subject: Subject): boolean {
+  const { baselines, passed } = subject;
+  const { protocol, only } = wishes;
+  const budgetMs = Math.min(cheap.ms, (deadline.timeMs * cheap.part) / plan.subjects.length);
+  const isCheap = (baselines.length + 1) * subject.usualMs <= budgetMs;
+  if (passed.length === 0) {
+    if (baselines.length < 2) return true;
+    if (baselines.length === failingRunsMost || (!isCheap && plan.subjects.length > 1))
+      return false;
+    return protocol.choose(baselines.slice(-1), vocabularyOf(baselines)).races.length > 0;
+  }
+  if (subject.hasSettledNames || passed.every(({ seen }) => seen.length === 0)) {
+    return false;
+  }
+  // There the names of requests have to be the same on every machine, or a protocol compares the runs.
+  const isExact = only.length > 0 || share.hasFault !== undefined || !protocol.runsTestsAlone;
+  return isExact || isCheap;
+}
+
+/** The command lines with that word that sent a write. Throws ClusterError E_USAGE where there are none. */
+export function mortalIn(seen: readonly Seen[], word: string): readonly string[] {
+  const linesOf = (some: readonly Seen[]): readonly string[] => [
+    ...new Set(some.flatMap(({ process: line }) => line ?? [])),
+  ];
+  const writes = seen.filter(({ sort }) => sort === 'write');
+  const mortal = linesOf(writes.filter(({ isKillable }) => isKillable === true));
+  if (mortal.length > 0) return mortal;
+  const others = linesOf(writes).map((line) => `\n  ${line}`);
+  throw new ClusterError(
+    'E_USAGE',
+    `--kill ${word}: no program with that word wrote anything. The command itself and test runners never die. ` +
+      (others.length === 0 ? 'Nobody did.' : `These wrote:${others.join('')}`),
+  );
+}

@@ -1,0 +1,83 @@
+// The tests of a command, as its runner lists them.
+import { ClusterError, counted, nearestName } from '@corral/kit';
+import { runnerOf } from '../runners/recognize.js';
+import { CannotList } from '../runners/runner.js';
+import type { Exit, Invocation, Test } from '../runners/runner.js';
+import { linesOf } from '../runs/attempt.js';
+import type { Deadline } from '../runs/deadline.js';
+import type { FirstContact } from '../runs/first-contact.js';
+import type { Stage } from '../runs/stage.js';
+import type { WholeSearch } from './wishes.js';
+
+export type Listing = {
+  /** Undefined where the whole command is the unit. */
+  readonly runner: string | undefined;
+  readonly tests: readonly (Test | undefined)[];
+};
+
+type Place = {
+  readonly stage: Stage;
+  readonly contact: FirstContact;
+  readonly deadline: Deadline;
+  readonly scratch: string;
+};
+
+const wholeCommand: Listing = { runner: undefined, tests: [undefined] };
+
+/** Throws ClusterError E_USAGE where the user relies on a list, and there is none. */
+export async function listTests(wishes: WholeSearch, place: Place): Promise<Listing> {
+  const { suite, protocol, only, say } = wishes;
+  if (suite === undefined) return wholeCommand;
+  const isAskedFor = suite.test !== undefined || suite.runner !== undefined;
+  if (!isAskedFor && (only.length > 0 || !protocol.runsTestsAlone)) return wholeCommand;
+  const { command, cwd, env } = suite;
+  const runner = suite.runner ?? runnerOf(command, suite);
+  try {
+    if (runner === undefined) throw new CannotList('Corral knows no such test runner');
+    const bench = { cwd, env, scratch: place.scratch, ...executorsOf(wishes, place) };
+    const tests = await runner.list(command, bench);
+    if (tests.length === 0) throw new CannotList(`${runner.name} lists no test`);
+    if (suite.test !== undefined) return { runner: runner.name, tests: named(suite.test, tests) };
+    say(`${runner.name}: ${counted(tests.length, 'test')}, to run one at a time\n`);
+    return { runner: runner.name, tests };
+  } catch (error) {
+    if (place.deadline.isOver) return wholeCommand;
+    if (!(error instanceof CannotList)) throw error;
+    if (isAskedFor) {
+      throw new ClusterError('E_USAGE', `the tests cannot be listed: ${error.message}`);
+    }
+    say(`every run is of the whole command (--list names its tests): ${error.message}\n`);
+    return wholeCommand;
+  }
+}
+
+function executorsOf({ signal, say }: WholeSearch, { stage, contact, deadline }: Place) {
+  const exec = async (on: Stage, invocation: Invocation, end: AbortSignal): Promise<Exit> => {
+    const ran = await on.run({ invocation, limitMs: Infinity, signal: end });
+    return { code: ran.code, lines: linesOf(ran) };
+  };
+  let hasSaid = false;
+  return {
+    exec: (invocation: Invocation) => exec(contact.forListing, invocation, deadline.signal),
+    compile(invocation: Invocation): Promise<Exit> {
+      if (!hasSaid) say('compiling, which does not count against --time\n');
+      hasSaid = true;
+      return deadline.without(() => exec(stage, invocation, signal));
+    },
+  };
+}
+
+/** The test of that id, or the one whose subtest it may be. Throws ClusterError E_USAGE. */
+export function named(id: string, tests: readonly Test[]): readonly [Test] {
+  const test = tests.find((one) => one.id === id) ?? tests.find((one) => isBelow(id, one));
+  if (test !== undefined) return [test];
+  const ids = tests.map((one) => one.id);
+  const near = nearestName(id, ids) ?? ids.find((one) => one.includes(id));
+  const example = ids[0] === undefined ? '' : `. Tests have ids such as: ${ids[0]}`;
+  const hint = near === undefined ? example : `. Did you mean: ${near}`;
+  throw new ClusterError('E_USAGE', `--test ${id}: the command has no such test${hint}`);
+}
+
+function isBelow(id: string, test: Test): boolean {
+  return id.startsWith(`${test.id}/`);
+}

@@ -1,0 +1,126 @@
+// What the steps of a search share, and the one way in which they run a test.
+import type { Failure, Vocabulary } from '@corral/witness';
+import { rankerOf, strictRanker } from '../findings/rank.js';
+import type { Ranker } from '../findings/rank.js';
+import { Plan } from '../plan/plan.js';
+import type { Share } from '../plan/shard.js';
+import type { Subject } from '../plan/subject.js';
+import type { TestResult } from '../runners/runner.js';
+import { linesOf } from '../runs/attempt.js';
+import type { Attempt } from '../runs/attempt.js';
+import type { Deadline } from '../runs/deadline.js';
+import { judgedAnew } from '../runs/examine.js';
+import type { Outcome } from '../runs/examine.js';
+import type { Ran, Stage } from '../runs/stage.js';
+import { Turns } from '../runs/turns.js';
+import type { WholeSearch } from './wishes.js';
+
+export type Order = {
+  readonly failure?: Failure | undefined;
+  /** Default: the test's present one. */
+  readonly vocabulary?: Vocabulary;
+  /** No other run may be under way. */
+  readonly isAlone?: boolean;
+  /** Default: by the test's baseline. */
+  readonly limitMs?: number;
+};
+
+export class Session {
+  readonly wishes: WholeSearch;
+  readonly deadline: Deadline;
+  readonly plan = new Plan();
+  readonly share: Share;
+  readonly #turns = new Turns();
+  readonly #inCompany = new WeakSet<Attempt>();
+
+  constructor(wishes: WholeSearch, deadline: Deadline, share: Share) {
+    this.wishes = wishes;
+    this.deadline = deadline;
+    this.share = share;
+  }
+
+  /** Undefined when the search is over: a run that was cut says nothing. */
+  async run(stage: Stage, subject: Subject, order: Order = {}): Promise<Attempt | undefined> {
+    const work = (): Promise<Attempt | undefined> => this.#runNow(stage, subject, order);
+    if (order.isAlone === true || subject.runsAlone) return this.#turns.alone(work);
+    const { result, hadCompany } = await this.#turns.share(work);
+    if (result !== undefined && hadCompany) this.#inCompany.add(result);
+    return result;
+  }
+
+  /**
+   * The same, but a run that `isOdd` beside others is repeated alone: it may have met them at a port or in a file. If
+   * that helps, the test runs alone from then on.
+   */
+  async runFairly(
+    stage: Stage,
+    subject: Subject,
+    order: Order,
+    isOdd: (run: Attempt) => boolean,
+  ): Promise<Attempt | undefined> {
+    const first = await this.run(stage, subject, order);
+    if (first === undefined || !isOdd(first) || !this.#inCompany.has(first)) return first;
+    const second = await this.run(stage, subject, { ...order, isAlone: true });
+    if (second !== undefined && !isOdd(second)) {
+      subject.runsAlone = true;
+      this.wishes.say(`${nameOf(subject)} fails beside other runs, and now runs alone\n`);
+    }
+    return second;
+  }
+
+  /** Each judged by all baseline runs of its test. */
+  outcomes(): readonly Outcome[] {
+    return this.plan.subjects.flatMap((subject) => this.outcomesOf(subject));
+  }
+
+  outcomesOf(subject: Subject): readonly Outcome[] {
+    return subject.trials.map(({ outcome, planned }) => ({
+      ...judgedAnew(outcome, subject.plain),
+      isShared: this.plan.isShared(planned, subject),
+    }));
+  }
+
+  ranker(outcomes = this.outcomes()): Ranker {
+    const { isStrict = false, only, protocol } = this.wishes;
+    return isStrict || only.length > 0 ? strictRanker : rankerOf(protocol, outcomes);
+  }
+
+  async #runNow(stage: Stage, subject: Subject, order: Order): Promise<Attempt | undefined> {
+    const { deadline } = this;
+    const { failure, limitMs = this.wishes.limitMs ?? subject.limitMs } = order;
+    const vocabulary = order.vocabulary ?? (subject.choice && subject.vocabulary);
+    if (deadline.isOver) return undefined;
+    const started = subject.test?.start();
+    const ran = await stage.run({
+      invocation: started?.invocation,
+      failure,
+      vocabulary,
+      spares: subject.choice?.spares,
+      limitMs,
+      signal: deadline.signal,
+    });
+    if (deadline.signal.aborted) return undefined;
+    const read = started?.read({ code: ran.code, lines: linesOf(ran) });
+    // A runner takes the signal that ends a hung run for a crash.
+    const isStopped = ran.isHung && read?.failure?.kind === 'crash';
+    const result = isStopped ? { status: read.status } : read;
+    return {
+      ...ran,
+      code: codeOf(ran, result),
+      protocol: this.wishes.protocol.name,
+      test: subject.test?.id,
+      result,
+      baseline: subject.plain.shown && { ...subject.plain.shown, baseline: undefined },
+    };
+  }
+}
+
+/** Some runners are told to ignore failed tests, and some exit with an error when all tests are skipped. */
+function codeOf({ code, isHung }: Ran, result: TestResult | undefined): number {
+  if (result?.status === 'skipped' && !isHung) return 0;
+  return code === 0 && result?.status === 'failed' ? 1 : code;
+}
+
+export function nameOf({ test }: Subject): string {
+  return test?.id ?? 'the command';
+}

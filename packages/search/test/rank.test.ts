@@ -1,0 +1,118 @@
+// Which failed runs are findings, which are to review, and which were passed up.
+import { describe, expect, it } from 'vitest';
+import { rankerOf } from '../src/findings/rank.js';
+import { etcdProtocol } from '../src/index.js';
+import type { TestFailure } from '../src/runners/runner.js';
+import type { Attempt } from '../src/runs/attempt.js';
+import type { Outcome } from '../src/runs/examine.js';
+import { brokenBy, runOf } from './support/runs.js';
+
+const protocol = etcdProtocol({ canLoseLeader: true });
+const reset = { kind: 'error', message: '14 UNAVAILABLE: read ECONNRESET' } as const;
+const wrong = { kind: 'assertion', message: 'expected 2, got 1' } as const;
+const timeout = { kind: 'timeout', message: 'Timeout of 2000ms exceeded' } as const;
+const ownWrite = 'Txn a -> condition held !answer-lost\nTxn a -> condition did not hold';
+const retried = 'Put a !refused\nPut a -> taken';
+
+/** So many faults at writes of an application were survived, of ten. */
+function others(survived: number, request = 'Put'): readonly Outcome[] {
+  return Array.from({ length: 10 }, (_, i) => ({
+    ...brokenBy(runOf(`${request} other/${i} !answer-lost`)),
+    verdict: i < survived ? 'survived' : 'unclear',
+  }));
+}
+
+function evidenceOf(
+  requests: string,
+  failure: TestFailure | undefined,
+  beside: readonly Outcome[],
+  given: Partial<Attempt> = {},
+): string {
+  const result = { status: 'failed' as const, ...(failure && { failure }) };
+  const outcome = brokenBy(runOf(requests, { result, ...given }));
+  const { rank, evidence } = rankerOf(protocol, [outcome, ...beside])(outcome);
+  return `${rank} ${evidence}`;
+}
+
+const said = (...lines: string[]) => ({ output: lines.map((text) => ({ at: 0, text })) });
+
+describe('in a library that passes errors up', () => {
+  it.each<[string, string, TestFailure | undefined, Partial<Attempt>?]>([
+    ['passed-up injected-error', 'Put a !answer-lost', reset],
+    ['passed-up injected-error', 'Put a !refused', { kind: 'error', message: 'Not Found' }],
+    ['passed-up injected-error', 'Put a !refused', wrong, said('warn: injected by corral')],
+    [
+      'passed-up injected-error',
+      'Put a !lease-expired',
+      { ...wrong, message: 'requested lease not found' },
+    ],
+    ['passed-up injected-error', ownWrite, reset],
+    [
+      'passed-up injected-error',
+      'Put a !refused',
+      undefined,
+      { isHung: true, ...said('Exception in thread: connection reset') },
+    ],
+    ['finding own-write', ownWrite, wrong, said('warn: retrying after ECONNRESET')],
+    ['finding own-write', ownWrite, timeout],
+    ['finding lost-lease', 'Put a -> refused: requested lease not found !lease-expired', wrong],
+    ['finding hung', 'Put a !refused', undefined, { isHung: true }],
+    [
+      'finding crashed',
+      'Put a !refused',
+      { kind: 'crash', message: 'panic: nil' },
+      said('panic: nil', '\t/shop/store.go:3'),
+    ],
+    ['finding wrong-result', 'Put a !overtaken\nPut a', wrong],
+    ['to-review unexplained', 'Put a !refused', wrong],
+    [
+      'to-review unexplained',
+      'Put a !refused',
+      { kind: 'crash', message: 'panic: nil' },
+      said('panic: nil', '\t/shop/store_test.go:3'),
+    ],
+    ['to-review unexplained', 'Txn a -> condition did not hold !lease-expired', wrong],
+    ['to-review timed-out', retried, timeout],
+  ])('%s: %j, %j', (expected, requests, failure, given) => {
+    expect(evidenceOf(requests, failure, others(5), given)).toBe(expected);
+  });
+
+  it('a write after the loss of a lease is a finding', () => {
+    const run = runOf('Get a !lease-expired\nPut b');
+    const seen = run.seen.map((one, i) => ({ ...one, isAfterLeaseLoss: i === 1 }));
+
+    expect(evidenceOf('', wrong, others(0), { seen })).toBe('finding lost-lease');
+  });
+
+  it('an error that the baseline prints too is not the injected one', () => {
+    const line = said('ok 3 - reports that etcd is unavailable');
+
+    expect(
+      evidenceOf('Put a !refused', wrong, others(0), { ...line, baseline: runOf('', line) }),
+    ).toBe('to-review unexplained');
+  });
+
+  it('reads that the client retries by itself promise nothing for writes', () => {
+    expect(evidenceOf('Put a !refused', reset, others(10, 'Get'))).toBe('passed-up injected-error');
+  });
+});
+
+describe('in an application that survives most faults', () => {
+  it.each<[string, string, TestFailure]>([
+    ['finding gave-up', 'Put a !refused', reset],
+    ['finding gave-up', 'Put a !leader-killed', reset],
+    ['finding wrong-result', 'Event a !watch-ended', wrong],
+    ['finding wrong-result', retried, wrong],
+    ['passed-up injected-error', 'Put a !unavailable\nPut a !unavailable', reset],
+    ['passed-up injected-error', 'Put a !refused', { ...reset, phase: 'set-up' }],
+    ['to-review timed-out', retried, timeout],
+  ])('%s: %j, %j', (expected, requests, failure) => {
+    expect(evidenceOf(requests, failure, others(9))).toBe(expected);
+  });
+
+  it('one survived fault promises nothing', () => {
+    expect(evidenceOf('Put a !refused', reset, others(1).slice(0, 1))).toBe(
+      'passed-up injected-error',
+    );
+  });
+});

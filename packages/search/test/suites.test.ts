@@ -1,0 +1,396 @@
+// Searches of played suites: their order, the tests that they set aside, jobs, shards and time.
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { objectOf, renderFindings, verdictOf, withAccepted, writeJunit } from '../src/index.js';
+import type { Findings, Stage } from '../src/index.js';
+import { injected, passingUp, robust, searchPlayed } from './support/played.js';
+import type { PlayedTest } from './support/played.js';
+import { pageOf, runOf } from './support/runs.js';
+
+const faultsIn = (runs: readonly string[]) => runs.filter((run) => run.includes('='));
+const asideIn = ({ coverage }: Findings) =>
+  coverage?.setAside.map(({ shown, reason }) => `${shown.test} ${reason}`);
+
+/** Retries a lost response, and takes its own write for another's. */
+const lock: PlayedTest = (fault) =>
+  fault === undefined
+    ? { requests: 'Txn lock -> condition held' }
+    : {
+        requests: 'Txn lock -> condition held\nTxn lock -> condition did not hold',
+        failure: { message: 'no lock', file: 'lock.js', line: 7 },
+      };
+
+function junitOf(found: Findings): string {
+  const directory = mkdtempSync(join(tmpdir(), 'corral-try-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeJunit(join(directory, 'junit.xml'), found, ['played']);
+  return readFileSync(join(directory, 'junit.xml'), 'utf8');
+}
+
+describe('the order', () => {
+  it('is a fault for every test before a second for any, writes before reads, and the shared clean-up once and last', async () => {
+    const test = (key: string) => robust(`Delete all\nGet ${key}\nPut ${key}`);
+
+    const { runs } = await searchPlayed({
+      a: test('a'),
+      b: test('b'),
+      c: test('c'),
+      idle: robust('Delete all'),
+    });
+
+    expect(faultsIn(runs).map((run) => run.replace('#1=answer-lost', ''))).toEqual([
+      'a: Put a',
+      'b: Put b',
+      'c: Put c',
+      'a: Get a',
+      'b: Get b',
+      'c: Get c',
+      'idle: Delete all',
+    ]);
+  });
+
+  it('visits every group before it returns to one', async () => {
+    const { runs } = await searchPlayed({
+      'x.1': robust('Put a'),
+      'x.2': robust('Put b'),
+      'y.1': robust('Put c'),
+    });
+
+    expect([...new Set(runs)].slice(0, 3)).toEqual(['x.1', 'y.1', 'x.2']);
+  });
+
+  it('tries a request in each test that sends it', async () => {
+    const { found } = await searchPlayed({
+      a: robust('Txn lock'),
+      b: robust('Txn lock'),
+      c: robust('Txn lock'),
+      d: lock,
+    });
+
+    expect(found.findings.map(({ outcome }) => outcome.shown.test)).toEqual(['d']);
+  });
+
+  it('takes subtests in place of their test', async () => {
+    const tests = { a: robust('Put x\nPut y'), 'a/x': robust('Put x'), 'a/y': robust('Put y') };
+
+    expect(faultsIn((await searchPlayed(tests)).runs)).toEqual([
+      'a/x: Put x#1=answer-lost',
+      'a/y: Put y#1=answer-lost',
+    ]);
+    expect(faultsIn((await searchPlayed(tests, { test: 'a/y' })).runs)).toEqual([
+      'a/y: Put y#1=answer-lost',
+    ]);
+    await expect(searchPlayed(tests, { test: 'a/z' })).rejects.toThrow('no such test');
+  });
+});
+
+describe('a slow test', () => {
+  const slow =
+    (key: (run: number) => string): PlayedTest =>
+    (_, run) => ({ requests: `Put ${key(run)}`, lengthMs: 30_000 });
+
+  it('gets its first fault after one baseline run, also with a UUID in its key', async () => {
+    const { runs } = await searchPlayed({
+      a: slow((run) => `jobs/0000000${run}-aaaa-4bbb-8ccc-123456789abc`),
+    });
+
+    expect(runs).toEqual(['a', 'a: Put jobs/*#1=answer-lost']);
+  });
+
+  it('learns from a missed fault that another key is random', async () => {
+    const { found, runs } = await searchPlayed({ a: slow((run) => `jobs/${'xyz'[run - 1]}`) });
+
+    expect(runs).toEqual(['a', 'a: Put jobs/x#1=answer-lost', 'a: Put jobs/*#1=answer-lost']);
+    expect([found.survived.length, found.missed.length]).toEqual([1, 0]);
+  });
+
+  it('has faults that --only finds again, although that makes more baseline runs', async () => {
+    const tests = { a: slow(() => 'jobs/constant1') };
+    const [{ failure }] = (await searchPlayed(tests)).found.survived as [Findings['survived'][0]];
+
+    const { found } = await searchPlayed(tests, { only: [failure], test: 'a' });
+
+    expect([failure.name, found.survived.length]).toEqual(['Put jobs/*', 1]);
+  });
+});
+
+it('sets aside the tests that cannot be judged, says why, and searches the others', async () => {
+  const { found } = await searchPlayed({
+    red: () => ({ requests: 'Put a', failure: { message: 'always wrong' } }),
+    flaky: (_, run) => ({ requests: 'Put b', failure: run === 2 ? {} : undefined }),
+    retried: (fault) => ({ requests: 'Put c', result: { isRetried: fault !== undefined } }),
+    skipped: () => ({ requests: '', result: { status: 'skipped' } }),
+    lock,
+  });
+
+  expect(asideIn(found)).toEqual([
+    'red fails-alone',
+    'flaky flaky',
+    'retried retried',
+    'skipped skipped',
+  ]);
+  expect([verdictOf(found), found.survived]).toEqual(['broken', []]);
+  expect(renderFindings(found, ['played'])).toContain(
+    '    red fails without a fault: it is red, or cannot run alone (always wrong)\n',
+  );
+});
+
+it('shows why a run died before its fault', async () => {
+  const dying: PlayedTest = (fault) =>
+    fault
+      ? { requests: '', failure: { message: 'address already in use' } }
+      : { requests: 'Put a' };
+
+  const { found } = await searchPlayed({ dying });
+
+  expect(verdictOf(found)).toBe('untested');
+  for (const form of [
+    renderFindings(found, ['played']),
+    JSON.stringify(objectOf(found, [])),
+    junitOf(found),
+    pageOf(found),
+  ]) {
+    expect(form).toContain('the test failed before the fault: address already in use');
+  }
+});
+
+describe('the three ranks', () => {
+  const puzzling: PlayedTest = (fault) => ({
+    requests: 'Put b',
+    failure: fault && { message: 'odd' },
+  });
+
+  it('an error that was passed up takes one run, and is no finding and not survived', async () => {
+    const { found, runs } = await searchPlayed({ a: passingUp('Put a') });
+
+    expect(faultsIn(runs)).toHaveLength(1);
+    expect(objectOf(found, [])).toMatchObject({
+      verdict: 'passed-up',
+      survived: [],
+      findings: [],
+      passedUp: [{ test: 'a' }],
+    });
+    expect(renderFindings(found, ['played'])).toMatch(
+      /^No finding in the fault: 0 survived, 1 passed up.*add --strict/s,
+    );
+    expect(junitOf(found)).toContain(`<skipped message="passed up: ${injected.message}"/>`);
+  });
+
+  it.each([{ isStrict: true }, { only: [{ name: 'Put a', count: 1, kind: 'refused' } as const] }])(
+    'it is a finding with %j',
+    async (wishes) => {
+      expect(verdictOf((await searchPlayed({ a: passingUp('Put a') }, wishes)).found)).toBe(
+        'broken',
+      );
+    },
+  );
+
+  it('a run to review gives no verdict until it is accepted', async () => {
+    const { found } = await searchPlayed({ a: passingUp('Put a'), puzzling });
+
+    expect([verdictOf(found), verdictOf(withAccepted(found))]).toEqual(['untested', 'passed-up']);
+    const again = "corral try --test puzzling --only 'Put b#1=answer-lost' -- played";
+    expect(renderFindings(found, ['played'])).toContain(again);
+    expect(objectOf(found, ['played'])).toMatchObject({
+      toReview: [{ evidence: 'unexplained', again }],
+    });
+    expect(junitOf(found)).toContain('<error message="To review: odd">');
+    expect(pageOf(found)).toMatch(/To review.*puzzling: Put b#1=answer-lost.*odd/s);
+  });
+
+  it('a finding has its test, assertion and evidence in every form', async () => {
+    const { found } = await searchPlayed({ a: passingUp('Put a'), locking: lock });
+
+    for (const form of [renderFindings(found, ['played']), junitOf(found), pageOf(found)]) {
+      for (const part of ['locking', 'no lock', 'lock.js:7', 'mistook its own write'])
+        expect(form).toContain(part);
+    }
+    expect(objectOf(found, [])).toMatchObject({
+      findings: [
+        {
+          test: 'locking',
+          evidence: 'own-write',
+          failed: 3,
+          assertion: { message: 'no lock', file: 'lock.js', line: 7 },
+        },
+      ],
+    });
+  });
+
+  it('the one request at which an application gives up becomes a finding when it has survived the others', async () => {
+    const { found } = await searchPlayed({
+      a: passingUp('Put a'),
+      b: robust('Put b'),
+      c: robust('Put c'),
+    });
+
+    expect(found.findings).toMatchObject([{ givesUp: true, outcome: { failed: 3 } }]);
+  });
+});
+
+describe('jobs', () => {
+  const many = (test: (key: string) => PlayedTest) =>
+    Object.fromEntries([...'abcdef'].map((key) => [key, test(key)]));
+  const withPort =
+    (key: string): PlayedTest =>
+    (_, __, others) =>
+      others() > 0
+        ? { requests: '', failure: { message: 'address already in use' } }
+        : { requests: `Put ${key}` };
+
+  it('run side by side, and each fault once', async () => {
+    const { found, width } = await searchPlayed(
+      many((key) => robust(`Put ${key}\nGet ${key}`)),
+      { jobs: 4 },
+    );
+
+    expect([width, found.survived.length, found.untried]).toEqual([4, 12, []]);
+  });
+
+  it('stay one where the tests fail beside each other', async () => {
+    const { found, said } = await searchPlayed(many(withPort), { jobs: 4 });
+
+    expect(said).toMatch(/one job at a time: a fails beside itself\n +address already in use/);
+    expect([found.survived.length, found.missed, asideIn(found)]).toEqual([6, [], []]);
+  });
+
+  it('leave a later test alone that does', async () => {
+    const tests = { ...many((key) => robust(`Put ${key}`)), x: withPort('x'), y: withPort('y') };
+
+    const { found, said } = await searchPlayed(tests, { jobs: 4 });
+
+    expect(said).toContain('fails beside other runs, and now runs alone');
+    expect([found.survived.length, found.missed, asideIn(found)]).toEqual([8, [], []]);
+  });
+
+  it('go on when the cluster of one breaks down', async () => {
+    let broken = false;
+    const breaking: PlayedTest = (fault) => {
+      if (fault === undefined || broken) return { requests: 'Put z' };
+      broken = true;
+      throw new Error('no leader within 60 s');
+    };
+
+    const { found } = await searchPlayed(
+      { ...many((key) => robust(`Put ${key}`)), breaking },
+      { jobs: 2 },
+    );
+
+    expect([found.problems.length, found.survived.length, verdictOf(found)]).toEqual([
+      1,
+      7,
+      'untested',
+    ]);
+  });
+});
+
+it.each([
+  ['tests', Object.fromEntries([...'abcdefg'].map((key) => [key, robust(`Put ${key}`)]))],
+  [
+    'the faults of one test',
+    { a: robust([...'abcdefghijkl'].map((key) => `Put ${key}`).join('\n')) },
+  ],
+])('shards split %s, and leave nothing out', async (_, tests) => {
+  const whole = faultsIn((await searchPlayed(tests)).runs);
+  const shards = [1, 2, 3].map((index) => searchPlayed(tests, { shard: { index, count: 3 } }));
+
+  const parts = (await Promise.all(shards)).map(({ runs }) => faultsIn(runs));
+
+  expect(parts.flat().sort()).toEqual(whole.toSorted());
+  expect(parts.every(({ length }) => length > 0)).toBe(true);
+});
+
+describe('the time', () => {
+  const waiting: PlayedTest = () => ({ requests: 'Put a', waits: true });
+
+  it('ends a baseline run, and the report says what is needed', async () => {
+    const { found, runs } = await searchPlayed({ waiting }, { timeMs: 50 });
+
+    expect(runs.length).toBeLessThan(2);
+    expect(renderFindings(found, ['played'])).toMatch(
+      /^No fault was tried: the time was over.*One run takes more than .* raise --time/s,
+    );
+    expect(verdictOf(found)).toBe('untested');
+  });
+
+  it('leaves an account of the tests that it did not reach, which count as unknown', async () => {
+    const off = new AbortController();
+    const cut: PlayedTest = () => (off.abort(), { requests: 'Put z' });
+    const rest = Object.fromEntries([...'uvwx'].map((key) => [key, robust(`Put ${key}`)]));
+
+    const { found } = await searchPlayed(
+      { a: robust('Put a'), b: robust('Put b'), c: robust('Put c'), cut, ...rest },
+      { signal: off.signal },
+    );
+
+    expect(renderFindings(found, ['played'])).toMatch(
+      /^Too little was tried: no finding in 3 of 3 faults, and nothing is known of 5 tests\n.*3 of 8 tests got a fault; no time for 5\.\nA complete search would take about/s,
+    );
+  });
+});
+
+describe('before any request has arrived', () => {
+  /** The whole command sends a request once the port is served, or always. */
+  function searchOn(isFree: boolean, { asks = 'at-port', waits = false } = {}) {
+    const state = { hasPort: false, runs: 0, requests: 0, onPort: () => {} };
+    const stage: Stage = {
+      usualPort: {
+        number: 2379,
+        take: () => ((state.hasPort = isFree), state.onPort(), Promise.resolve(isFree)),
+      },
+      requestsSoFar: () => state.requests,
+      async run({ failure, invocation }) {
+        state.runs += 1;
+        if (waits && !state.hasPort) await new Promise<void>((resolve) => (state.onPort = resolve));
+        const isPure = invocation?.words[0] === 'pure';
+        const sends = asks === 'at-port' ? state.hasPort : asks === 'always' && !isPure;
+        const run = runOf(sends ? `Put a${failure ? ` !${failure.kind}` : ''}` : '', { failure });
+        state.requests = run.seen.length;
+        return { ...run, output: [{ at: 0, text: '{"status":"passed"}' }] };
+      },
+    };
+    const tests = { pure: robust(''), a: robust('') };
+    const whole = asks === 'always' ? {} : { suite: undefined };
+    return {
+      state,
+      searched: searchPlayed(tests, {
+        open: () => Promise.resolve(stage),
+        jobs: 4,
+        silenceMs: waits ? 1 : Infinity,
+        ...whole,
+      }),
+    };
+  }
+
+  it.each([false, true])(
+    'a search takes the usual port, for one job; the tests wait for it: %s',
+    async (waits) => {
+      const { found, said } = await searchOn(true, { waits }).searched;
+
+      expect(said).toContain('now also at localhost:2379');
+      expect(verdictOf(found)).toBe('survived');
+    },
+  );
+
+  it('it stops after one run when somebody else has that port', async () => {
+    const { state, searched } = searchOn(false);
+
+    await expect(searched).rejects.toThrow(/port 2379 is taken.*embedded etcd/s);
+    expect(state.runs).toBe(1);
+  });
+
+  it('but not for a first test that needs no server', async () => {
+    expect(verdictOf((await searchOn(false, { asks: 'always' }).searched).found)).toBe('survived');
+  });
+
+  it('it names the options when that port does not help', async () => {
+    await expect(searchOn(true, { asks: 'never' }).searched).rejects.toMatchObject({
+      message: expect.stringContaining(
+        'no request reached the cluster, and the tests passed',
+      ) as string,
+      remedies: [expect.stringContaining('--port'), expect.stringContaining('--env')],
+    });
+  });
+});
