@@ -7,7 +7,7 @@ import type { Reach } from '../../temporary-cluster/surroundings.js';
 /** Tests that hang would otherwise never get the warning. */
 const silenceMs = 5_000;
 
-const elsewhere = `  If the tests look for etcd elsewhere than in ETCD_ENDPOINTS, say where:
+const elsewhere = `  Unless a fault blocked their first connection, the tests have not used ETCD_ENDPOINTS. Say where they look for etcd:
     --port 2379                  a fixed port of localhost
     --env 'NAME={host}:{port}'   their own variable; also {url} and {urls}
   Embedded etcd and containers that the tests start are out of reach.
@@ -54,8 +54,7 @@ export class UnreachedWarning {
 
   /** After the last run. */
   async conclude(): Promise<void> {
-    if (this.#hasRun)
-      await this.#warn('no request reached the cluster, so the faults tested nothing');
+    if (this.#hasRun) await this.#warn('no request reached the cluster');
   }
 
   async #warn(text: string): Promise<void> {

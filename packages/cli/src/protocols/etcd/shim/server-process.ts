@@ -1,6 +1,15 @@
 // The process of one etcd that a suite has started. It is no child of ours, so a FIFO tells when it ends.
 import { once } from 'node:events';
-import { constants, existsSync, fstatSync, openSync, rmSync, statSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  existsSync,
+  fstatSync,
+  openSync,
+  readSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
 import { Socket, connect } from 'node:net';
 import { systemClock } from '@corral/kit';
 import { fifoOf, lifeDescriptor } from './scripts.js';
@@ -20,6 +29,10 @@ export class ServerProcess {
     const path = fifoOf(directory, pid);
     const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
     rmSync(path);
+    if (!hasWriter(fd)) {
+      closeSync(fd);
+      throw new Error('the shim has ended');
+    }
     this.#pid = pid;
     this.#inode = fstatSync(fd).ino;
     const fifo = new Socket({ fd, readable: true, writable: false });
@@ -58,5 +71,15 @@ export class ServerProcess {
     if (this.#fifo.destroyed) return false;
     if (!existsSync('/proc/self/fd')) return true;
     return statSync(`/proc/${this.#pid}/fd/${lifeDescriptor}`).ino === this.#inode;
+  }
+}
+
+/** A FIFO that had no writer when it was opened never signals its end. */
+function hasWriter(fd: number): boolean {
+  try {
+    return readSync(fd, Buffer.alloc(1)) > 0;
+  } catch {
+    // EAGAIN
+    return true;
   }
 }

@@ -1,0 +1,49 @@
+// Corral's own cost between two runs of `corral try`: from the end of one command to the start of the next, as the
+// command itself sees it. It includes the start of a shell.
+//
+//   node bench/between-runs.js [--runs 30] [-- OPTIONS OF corral try]
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+
+const { values, positionals } = parseArgs({
+  options: { runs: { type: 'string', default: '30' } },
+  allowPositionals: true,
+});
+const corral = join(import.meta.dirname, '../dist/bin/corral');
+const directory = mkdtempSync(join(tmpdir(), 'corral-between-runs-'));
+const log = join(directory, 'times');
+
+// Each run leaves a key and a lease to remove. The fault of each is a refused write, which the command ignores.
+const script = `date +%s%N >>"$0"
+curl -s "$CORRAL_URL/v3/lease/grant" -d '{"TTL":600}' --next "$CORRAL_URL/v3/kv/put?[1-${values.runs}]" -d '{"key":"YQ=="}'
+date +%s%N >>"$0"`;
+const faults = Array.from(
+  { length: Number(values.runs) },
+  (_, i) => `--only=Put a#${i + 1}=refused`,
+);
+const { status, stdout, stderr } = spawnSync(
+  corral,
+  ['try', '--jobs', '1', ...faults, ...positionals, '--', 'sh', '-c', script, log],
+  {
+    cwd: directory,
+    env: { ...process.env, CORRAL_HOME: join(directory, 'home') },
+    encoding: 'utf8',
+  },
+);
+
+try {
+  if (status !== 0) throw new Error(`corral try exited with ${status}:\n${stdout}${stderr}`);
+  const times = readFileSync(log, 'utf8').trim().split('\n').map(BigInt);
+  const gaps = times
+    .flatMap((time, i) => (i > 0 && i % 2 === 0 ? Number(time - times[i - 1]) / 1e6 : []))
+    .sort((a, b) => a - b);
+  const at = (share) => gaps[Math.floor((gaps.length - 1) * share)].toFixed(0);
+  console.log(
+    `between two runs: median ${at(0.5)} ms, 90th percentile ${at(0.9)} ms, longest ${at(1)} ms (${gaps.length} gaps)`,
+  );
+} finally {
+  rmSync(directory, { recursive: true, force: true });
+}

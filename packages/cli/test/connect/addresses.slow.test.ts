@@ -1,0 +1,174 @@
+// `--port` and `--env`: suites that look for etcd at an address of their own.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
+import { join } from 'node:path';
+import { Cluster } from '@corral/cluster';
+import { tellNotTested } from '@corral/kit/testing';
+import { freePort } from '@corral/witness';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { asProcess, inProcess, newHome } from '../run.js';
+import type { Ran } from '../run.js';
+import { occupied, suite } from './support.js';
+import type { Report } from './support.js';
+
+const home = newHome(afterAll);
+const corral = (...words: readonly string[]): Promise<Ran> => asProcess(words, { home });
+const hasIpv6 = Object.values(networkInterfaces()).some((all) =>
+  all?.some(({ address }) => address === '::1'),
+);
+if (!hasIpv6) tellNotTested('--port at ::1 is not tested here: the machine lacks that address');
+const otherHost = hasIpv6 ? '[::1]' : '127.0.0.1';
+
+describe('before a cluster boots', () => {
+  it.each([
+    [['run', '--port', '0'], '--port 0: a number from 1 to 65535'],
+    [['try', '--port', '2379', '--jobs', '2'], 'only one cluster can have the port'],
+    [['run', '--port', '2379', '--kubernetes'], '--port is for clients of etcd'],
+    [['try', '--env', 'A={url}', '--kubernetes'], '--env is for clients of etcd'],
+    [['run', '--env', 'ETCD'], 'give NAME=TEMPLATE'],
+    [['run', '--env', 'MY-ETCD={url}'], 'only letters, digits and _'],
+    [['try', '--env', 'A={hostname}'], '{hostname} is not a placeholder'],
+  ])('%j is a usage error', async (words, text) => {
+    const { code, stderr } = await inProcess([...words, '--', 'true'], { home });
+
+    expect([code, stderr]).toEqual([2, expect.stringContaining(text)]);
+  });
+
+  it.each([
+    ['run', '127.0.0.1'],
+    ['try', hasIpv6 ? '::1' : '127.0.0.1'],
+    ['up', '0.0.0.0'],
+  ])('%s refuses a port that is in use at %s, and sends nothing to it', async (word, host) => {
+    const held = await occupied(host);
+    const command = word === 'up' ? [] : ['--', 'echo', 'ran'];
+    const { code, stdout, stderr } = await corral(word, '--port', String(held.port), ...command);
+
+    expect(stderr.replace(/\s+/g, ' ')).toMatch(
+      /is in use by .* your own etcd, and test suites delete keys/,
+    );
+    expect(code).not.toBe(0);
+    expect([stdout, held.connections, Cluster.list(home)]).toEqual(['', 0, []]);
+  });
+});
+
+it('run: a client with one address feels the death of the leader, and reconnects', async () => {
+  const port = await freePort();
+  const command = suite(
+    home,
+    'one-address',
+    `assert.deepEqual(JSON.parse(env.OWN), { host: '127.0.0.1', port: ${port}, all: env.ETCD_ENDPOINTS });
+    const { members } = await post(env.OWN_URL, 'cluster/member/list', {});
+    assert.deepEqual(members.flatMap((one) => one.clientURLs).sort(), env.ETCD_ENDPOINTS.split(',').sort());
+    const body = JSON.stringify({ create_request: { key: btoa('a') } });
+    const watch = await fetch(env.OWN_URL + '/v3/watch', { method: 'POST', body });
+    const fault = spawn('${process.execPath}', ['${join(import.meta.dirname, '../../bin/corral.js')}', 'fault', 'kill', 'leader']);
+    await Promise.all([assert.rejects(watch.text()), once(fault, 'exit')]);
+    await until(() => put('http://${otherHost}:${port}', 'a'));
+    process.exit(3);`,
+  );
+  const own = [
+    '--env',
+    'OWN={"host":"{host}","port":{port},"all":"{urls}"}',
+    '--env',
+    'OWN_URL={url}',
+  ];
+  const { code, stderr } = await corral('run', '--port', String(port), ...own, '--', ...command);
+
+  expect([code, stderr]).toEqual([3, expect.stringContaining(`--port ${port} --env 'OWN={"host"`)]);
+});
+
+it('run --tls: the port speaks TLS, and the stored GOFLAGS stay', async () => {
+  const port = await freePort();
+  mkdirSync(join(home, 'go'));
+  writeFileSync(join(home, 'go', 'env'), 'GOFLAGS=-tags=integration\n');
+  const script = `curl -sf --cacert "$ETCD_CACERT" https://localhost:${port}/version; echo " $OWN $GOFLAGS"`;
+  const options = ['--central', '1', '--tls', '--port', String(port), '--env', 'OWN={url}'];
+  const environment = { GOENV: join(home, 'go', 'env'), GOFLAGS: '' };
+  const { stdout } = await asProcess(['run', ...options, '--', 'sh', '-c', script], {
+    home,
+    environment,
+  });
+
+  expect(stdout).toContain('{"etcdserver":');
+  expect(stdout).toContain(` https://127.0.0.1:${port} -tags=integration -count=1\n`);
+});
+
+it('try: faults hit requests at the single address, and its client survives them', async () => {
+  const log = join(home, 'errors');
+  const command = suite(
+    home,
+    'retries',
+    `const errors = [];
+    await until(() => put(env.OWN, 'a').catch((error) => {
+      errors.push(error.cause?.code);
+      throw error;
+    }));
+    appendFileSync('${log}', errors.slice(0, 2).join(' ') + '\\n');
+    const { members } = await post(env.OWN, 'cluster/member/list', {});
+    assert.deepEqual(members.flatMap((one) => one.clientURLs).sort(), env.ETCD_ENDPOINTS.split(',').sort());`,
+  );
+  const ids = ['#1=late-start', 'Put a#1=leader-killed'];
+  const options = [
+    '-o',
+    'json',
+    '--jobs',
+    '1',
+    '--env',
+    'OWN={url}',
+    ...ids.flatMap((id) => ['--only', id]),
+  ];
+  const { stdout } = await corral('try', ...options, '--', ...command);
+
+  expect((JSON.parse(stdout) as Report).survived).toMatchObject(ids.map((id) => ({ id })));
+  expect(readFileSync(log, 'utf8')).toContain('ECONNRESET ECONNREFUSED\n');
+});
+
+it('up: the port avoids a paused member, and survives stop and start', async () => {
+  const port = await freePort();
+  const url = `http://127.0.0.1:${port}`;
+  const name = async (): Promise<string> => {
+    const response = await fetch(`${url}/v2/stats/self`, { headers: { connection: 'close' } });
+    return ((await response.json()) as { name: string }).name;
+  };
+  onTestFinished(async () => void (await corral('down', 'fixed', '--yes')));
+  const up = await corral('up', 'fixed', '--workers', '0', '--port', String(port));
+  expect(up.stdout).toContain(`localhost:${port}`);
+
+  const first = await name();
+  const cluster = Cluster.attach(home, 'fixed');
+  await cluster.pause('leader');
+  expect(await name()).not.toBe(first);
+  await cluster.heal();
+
+  await cluster.stop();
+  await expect(name()).rejects.toThrow();
+  await cluster.start();
+  expect(await name()).not.toBe('');
+  expect((await cluster.status()).ports).toEqual([port]);
+});
+
+describe('run --fault', () => {
+  const run = ['run', '--central', '1', '--fault', 'slow client:n1 --delay 1ms @0s', '--'];
+
+  it('warns while tests that never connect hang, and again at the end', async () => {
+    const { stderr } = await asProcess([...run, 'sleep', '600'], {
+      home,
+      onOutput: (text, kill) => void (text.includes('in the first 5 s') && kill('SIGTERM')),
+    });
+
+    expect(stderr).toMatch(
+      /in the first 5 s\.\n[^]*--port[^]*--env[^]*Embedded etcd and containers/,
+    );
+    expect(stderr).toContain('corral: no request reached the cluster.\n');
+  });
+
+  it.each([
+    ['its endpoints', 'curl -sf "$CORRAL_URL/version"'],
+    ['corral etcdctl', `${join(import.meta.dirname, '../../bin/corral')} etcdctl get a`],
+  ])('does not warn when tests use %s', async (_, script) => {
+    const { stderr } = await corral(...run, 'sh', '-c', `${script} && exit 3`);
+
+    expect(stderr).toContain('ended with 3');
+    expect(stderr).not.toContain('no request reached');
+  });
+});

@@ -1,0 +1,55 @@
+// Small suites for `corral run` and `corral try`, and what their tests share.
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { freePort } from '@corral/witness';
+import { onTestFinished } from 'vitest';
+
+export type Report = {
+  readonly findings: readonly object[];
+  readonly survived: readonly object[];
+};
+
+const helpers = `import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { appendFileSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+const { env } = process;
+const post = async (url, path, message) => {
+  const options = { method: 'POST', headers: { connection: 'close' }, body: JSON.stringify(message) };
+  const response = await fetch(url + '/v3/' + path, options);
+  assert(response.ok, path + ': ' + response.status);
+  return response.json();
+};
+const until = async (action) => {
+  for (;;) {
+    try {
+      return await action();
+    } catch {
+      await new Promise((resolve) => setTimeout(resolve, 20));
+    }
+  }
+};
+const put = (url, key) => post(url, 'kv/put', { key: btoa(key) });
+`;
+
+/** The command of a program that has the helpers above. */
+export function suite(directory: string, name: string, code: string): readonly string[] {
+  const file = join(directory, `${name}.mjs`);
+  writeFileSync(file, helpers + code);
+  return [process.execPath, file];
+}
+
+/** Holds a port until the test ends, and counts who connects. */
+export async function occupied(host: string): Promise<{ port: number; connections: number }> {
+  const held = { port: await freePort(), connections: 0 };
+  const server = createServer((socket) => {
+    held.connections += 1;
+    socket.destroy();
+  });
+  await once(server.listen({ host, port: held.port }), 'listening');
+  onTestFinished(() => void server.close());
+  return held;
+}
