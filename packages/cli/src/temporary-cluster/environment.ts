@@ -11,6 +11,8 @@ import { goFlagsIn } from './go-flags.js';
 export type Additions = {
   /** In place of those of the members. */
   readonly urls?: readonly string[];
+  /** The cluster's own, where they are known: asking for them costs a status. */
+  readonly endpoints?: readonly string[];
   readonly variables: Environment;
   /** The last step, for values that depend on other variables. */
   readonly complete?: (environment: Environment) => Environment;
@@ -19,9 +21,9 @@ export type Additions = {
 export async function environmentIn(
   cluster: Cluster,
   given: Environment,
-  { urls, variables, complete = (environment) => environment }: Additions,
+  { urls, endpoints, variables, complete = (environment) => environment }: Additions,
 ): Promise<Environment> {
-  const members = await cluster.endpoints();
+  const members = endpoints ?? (await cluster.endpoints());
   const page = cluster.pageUrl;
   const asked = urls ?? members;
   return complete({

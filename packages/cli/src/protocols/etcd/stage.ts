@@ -27,6 +27,7 @@ type Parts = {
   readonly death: LeaderDeath;
   readonly certified: Certified | undefined;
   readonly members: readonly string[];
+  readonly endpoints: readonly string[];
   /** Ids of the members after the boot. */
   readonly ids: string | undefined;
 };
@@ -81,11 +82,12 @@ export class EtcdStage implements OpenStage {
     this.#isPreparing = true;
     await this.#clear();
     await this.#ports.reopen();
-    const { cluster, witness, side, shim, certified } = this.#parts;
+    const { cluster, witness, side, shim, certified, endpoints } = this.#parts;
     const clients = { kill: this.#options.kill };
     const ran = await runUnderTest(this.#options, options, {
       cluster,
       urls: witness.urls,
+      endpoints,
       variables: { ...certified?.variables, CORRAL_DIRECT_ENDPOINTS: side.url },
       complete: (environment) => shim.onPath(withTemplates(environment, this.#addresses)),
       begin: () => {
@@ -132,8 +134,8 @@ export class EtcdStage implements OpenStage {
       await witness.ready();
       return;
     }
-    const isEmpty = await emptyStore(members).then(
-      async () => (await idsOf(members)) === ids,
+    const isEmpty = await Promise.all([idsOf(members), emptyStore(members)]).then(
+      ([now]) => now === ids,
       () => false,
     );
     if (isEmpty) return;
@@ -168,7 +170,7 @@ async function partsOf(
   let side: FaithfulProxy | undefined;
   let witness: Witness | undefined;
   try {
-    const members = await membersOf(cluster);
+    const [members, endpoints] = await Promise.all([membersOf(cluster), cluster.endpoints()]);
     const certified = flags.tls === true ? certify(cluster.folder) : undefined;
     const common = { clock: systemClock, tls: certified?.tls };
     side = await FaithfulProxy.open({ ...common, member: members.at(-1) ?? '' });
@@ -186,7 +188,7 @@ async function partsOf(
       templates: addresses.templates,
       proxy: { witness, yieldPort },
     });
-    return { cluster, witness, side, shim, death, certified, members, ids };
+    return { cluster, witness, side, shim, death, certified, members, endpoints, ids };
   } catch (error) {
     await Promise.all([witness?.close(), side?.close()]);
     await cluster.down();

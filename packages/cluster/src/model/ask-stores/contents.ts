@@ -70,19 +70,39 @@ async function disableAuthentication(url: string, user: string): Promise<void> {
 
 async function emptyAsGuest(urls: readonly string[]): Promise<void> {
   const [url = ''] = urls;
-  const speaksV3 = (await count(url, { key: all, range_end: all })) !== undefined;
-  const keys = (await listV2(url)).filter((key) => key !== '/coreos.com');
+  const [v3Keys, v2Keys] = await allOf([count(url, { key: all, range_end: all }), listV2(url)]);
+  const keys = v2Keys.filter((key) => key !== '/coreos.com');
   await eachOf(keys, (key) =>
     change(`${url}/v2/keys/${encodeURIComponent(key.slice(1))}?recursive=true`, {
       method: 'DELETE',
     }),
   );
-  if (speaksV3) await emptyV3(urls);
+  if (v3Keys !== undefined) await emptyV3(urls);
 }
 
 async function emptyV3(urls: readonly string[]): Promise<void> {
   const [url = ''] = urls;
   const deleted = await changeV3(url, 'kv/deleterange', { key: all, range_end: all });
+  // Side by side their writes share rounds of consensus. An alarm refuses the mark.
+  const [isMarked] = await allOf([
+    markEmptied(url).then(
+      () => true,
+      () => false,
+    ),
+    removeRest(urls, deleted),
+  ]);
+  if (!isMarked) await markEmptied(url);
+}
+
+/** Clients list keys, and watch from that revision on: that one must not tell of the keys that were here. */
+async function markEmptied(url: string): Promise<void> {
+  await changeV3(url, 'kv/put', { key: emptiedKey });
+  await changeV3(url, 'kv/deleterange', { key: emptiedKey });
+}
+
+/** All but keys, so it makes no revision. */
+async function removeRest(urls: readonly string[], deleted: Answer): Promise<void> {
+  const [url = ''] = urls;
   const [leases, users, roles, alarms] = await Promise.all(
     ['lease/leases', 'auth/user/list', 'auth/role/list', 'maintenance/alarm'].map((path) =>
       changeV3(url, path, {}),
@@ -92,9 +112,6 @@ async function emptyV3(urls: readonly string[]): Promise<void> {
   await eachOf(users?.users ?? [], (name) => changeV3(url, 'auth/user/delete', { name }));
   await eachOf(roles?.roles ?? [], (role) => changeV3(url, 'auth/role/delete', { role }));
   await endAlarms(urls, alarms?.alarms ?? [], deleted);
-  // Clients list keys, and watch from that revision on: that one must not tell of the keys that were here.
-  await changeV3(url, 'kv/put', { key: emptiedKey });
-  await changeV3(url, 'kv/deleterange', { key: emptiedKey });
 }
 
 async function endAlarms(
@@ -184,6 +201,12 @@ function refused(text: string): ClusterError {
   return new ClusterError('E_FAILED', `the store refused access to its keys: ${reason}`, {
     remedies: [wantsRoot(reason) ? asRoot : 'start over: corral up --recreate'],
   });
+}
+
+/** As `Promise.all`, but nothing is under way when it rejects, and the first one's error counts. */
+async function allOf<A, B>([first, second]: readonly [Promise<A>, Promise<B>]): Promise<[A, B]> {
+  await Promise.allSettled([first, second]);
+  return [await first, await second];
 }
 
 async function eachOf<T>(items: readonly T[], run: (item: T) => Promise<unknown>): Promise<void> {
