@@ -130,7 +130,9 @@ it('up: the port avoids a paused member, and survives stop and start', async () 
     const response = await fetch(`${url}/v2/stats/self`, { headers: { connection: 'close' } });
     return ((await response.json()) as { name: string }).name;
   };
-  onTestFinished(async () => void (await corral('down', 'fixed', '--yes')));
+  onTestFinished(async () => {
+    await corral('down', 'fixed', '--yes');
+  });
   const up = await corral('up', 'fixed', '--workers', '0', '--port', String(port));
   expect(up.stdout).toContain(`localhost:${port}`);
 
@@ -153,7 +155,9 @@ describe('run --fault', () => {
   it('warns while tests that never connect hang, and again at the end', async () => {
     const { stderr } = await asProcess([...run, 'sleep', '600'], {
       home,
-      onOutput: (text, kill) => void (text.includes('in the first 5 s') && kill('SIGTERM')),
+      onOutput: (text, kill) => {
+        if (text.includes('in the first 5 s')) kill('SIGTERM');
+      },
     });
 
     expect(stderr).toMatch(

@@ -134,8 +134,8 @@ export class EtcdStage implements OpenStage {
       await witness.ready();
       return;
     }
-    const isEmpty = await Promise.all([idsOf(members), emptyStore(members)]).then(
-      ([now]) => now === ids,
+    const isEmpty = await emptyStore(members).then(
+      async () => (await idsOf(members)) === ids,
       () => false,
     );
     if (isEmpty) return;

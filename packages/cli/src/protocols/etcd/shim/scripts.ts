@@ -35,7 +35,7 @@ export function writeScripts(
 ): void {
   const asker = join(directory, 'ask.cjs');
   writeFileSync(asker, askerFor(port, secret), { mode: 0o600 });
-  const mkfifo = shellWord(findTool('mkfifo', process.env) ?? 'mkfifo');
+  const mkfifo = shellWord(findTool('mkfifo', undefined) ?? 'mkfifo');
   const fifo = `${shellWord(directory)}/${fifoOf('', '$$')}`;
   const script = `#!/bin/sh
 # Options for the suite's Node, such as loaders and coverage, are not for Corral's programs.
