@@ -21,9 +21,7 @@ export class Deaths {
     } else if (kind === 'killed-after') {
       this.#doomed.set(entry, victims);
     } else {
-      entry.failure = kind;
-      kill(victims);
-      return true;
+      return kill(kind, entry, victims);
     }
     return false;
   }
@@ -31,19 +29,20 @@ export class Deaths {
   /** The store has taken it. True: its process is dead now. */
   taken(entry: Entry): boolean {
     const victims = this.#doomed.get(entry);
-    if (victims === undefined) return false;
-    entry.failure = 'killed-after';
-    kill(victims);
-    return true;
+    return victims !== undefined && kill('killed-after', entry, victims);
   }
 }
 
-function kill(victims: readonly number[]): void {
+/** False: none of them was left to kill. */
+function kill(kind: Death, entry: Entry, victims: readonly number[]): boolean {
   for (const pid of victims) {
     try {
       process.kill(pid, 'SIGKILL');
+      entry.failure = kind;
     } catch {
       // It has ended by itself.
     }
   }
+  if (entry.failure === undefined) entry.problem = 'its process had already exited';
+  return entry.failure !== undefined;
 }

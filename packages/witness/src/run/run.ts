@@ -151,6 +151,11 @@ export abstract class Run {
     const { asker } = request;
     const kind = awaited?.kind ?? this.lasting(request);
     if (kind === undefined) return undefined;
+    const needed = this.needs(kind, entry, asker);
+    if (needed !== undefined) {
+      entry.problem = `${kind} needs ${needed}`;
+      return undefined;
+    }
     if (kind === 'overtaken') {
       return { kind, ready: this.#letOvertake(entry, asker, awaited?.withinMs) };
     }
@@ -195,6 +200,9 @@ export abstract class Run {
 
   /** A failure that began with an earlier request, and hits this one, too. */
   protected abstract lasting(request: Request): FailureKind | undefined;
+
+  /** What a fault needs and does not find at this request, which then passes. People pair the two by hand. */
+  protected abstract needs(kind: FailureKind, entry: Entry, asker: Asker): string | undefined;
 
   /** Begins a failure. The request goes on when the result has resolved; where it rejects, there was no failure. */
   protected abstract prepare(

@@ -281,6 +281,14 @@ it('a failure that does not suit its request says so, and the request passes', a
   expect((await came).failure).toBeUndefined();
 });
 
+it('stale-cache misses a write of a resource that nobody caches', async () => {
+  const { came } = witness.failNext('create pod in *', 'stale-cache');
+
+  expect((await byHttp1('POST', url)).status).toBe(200);
+  expect((await came).problem).toBe('stale-cache needs a client that lists or watches pods');
+  expect((await came).failure).toBeUndefined();
+});
+
 it('a WebSocket passes, with its user', async () => {
   const headers = { connection: 'Upgrade', upgrade: 'websocket' };
   const sent = request(url, { headers, ca: users.authority, ...users.issueClient('ann') }).end();

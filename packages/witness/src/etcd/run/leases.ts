@@ -46,12 +46,19 @@ export class Leases {
     return key.replace(/\d{8,}/g, hidden).replace(/[\da-f]{8,}/gi, hidden);
   }
 
-  /** All of them end now. Gives their ids. */
+  /** Revokes all of them, and gives the ids of those that it ended. Rejects where that is none. */
   async expire(token: string | undefined): Promise<ReadonlySet<bigint>> {
-    const ids = [...this.#held];
-    this.#held.clear();
-    await Promise.all(ids.map((id) => this.#store.revoke(id, token)));
-    return new Set(ids);
+    const revoked = new Set<bigint>();
+    const outcomes = await Promise.allSettled(
+      [...this.#held].map(async (id) => {
+        await this.#store.revoke(id, token);
+        revoked.add(id);
+        this.gone(id);
+      }),
+    );
+    if (revoked.size > 0) return revoked;
+    const denied = outcomes.find((one) => one.status === 'rejected');
+    throw denied?.reason ?? new Error('its leases had already expired');
   }
 }
 

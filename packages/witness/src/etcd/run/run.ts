@@ -49,6 +49,8 @@ export class EtcdRun extends Run {
     const facts = { leases: this.leases.size, isV2: request.isV2 ?? false };
     const [entry, found] = super.pass({ ...request, parts, facts });
     this.#losses?.sent(entry, this.#ownerOf(request.asker));
+    // A fault at an event ends its watch, also where it then misses.
+    if (entry.sort === 'event') void found?.ready?.then(() => (entry.failure ??= 'watch-ended'));
     const verdict = found?.kind === 'no-leader' ? this.#withoutLeader(entry, request) : found;
     return verdict === undefined ? [entry] : [entry, verdict];
   }
@@ -79,6 +81,20 @@ export class EtcdRun extends Run {
     return this.#election.isUnderWay && need !== undefined ? 'no-leader' : undefined;
   }
 
+  protected needs(kind: FailureKind, { sort, isV2 }: EtcdSeen): string | undefined {
+    if (kind === 'lease-expired' && this.leases.size === 0) {
+      return 'a lease that the application holds';
+    }
+    if (kind === 'renewal-lost' && sort !== 'renewal') return 'a lease renewal';
+    if (kind === 'watch-ended' && sort !== 'watch' && sort !== 'event') {
+      return 'a watch, or an event of one';
+    }
+    if (kind === 'watch-compacted' && (sort !== 'event' || isV2 === true)) {
+      return 'an event of a v3 watch';
+    }
+    return undefined;
+  }
+
   protected prepare(
     kind: FailureKind,
     entry: Entry,
@@ -93,9 +109,9 @@ export class EtcdRun extends Run {
     return kind === 'leader-killed' ? this.#store.killLeader(connection.url) : undefined;
   }
 
-  protected isSettledLater({ sort, isV2 }: EtcdSeen, kind: FailureKind | undefined): boolean {
+  protected isSettledLater({ sort }: Entry, kind: FailureKind | undefined): boolean {
     if (kind === 'no-leader') return sort === 'read' || sort === 'write';
-    return kind === 'watch-compacted' && sort === 'event' && isV2 !== true;
+    return kind === 'watch-compacted';
   }
 
   #ownerOf({ connection, isPooled }: Caller): string {

@@ -43,6 +43,8 @@ export class KubernetesRun extends Run {
   readonly #stale = new Map<string, Promise<unknown>>();
   /** By resource: watches from before that version are too old. */
   readonly #expired = new Map<string, bigint>();
+  /** Resources that the operator may cache. It acts on its list, perhaps before its watch has begun. */
+  readonly #cached = new Set<string>();
   #awayUntil = -Infinity;
 
   constructor(clock: Clock, run: KubernetesRunOptions = {}) {
@@ -64,6 +66,7 @@ export class KubernetesRun extends Run {
     this.hasTestBeside ||= isSpared && !isDirect;
     const sort = sortOf(asked);
     if (isSpared && sort !== 'write') return [];
+    if (verb === 'list' || verb === 'watch') this.#cached.add(resource);
     const client = this.#clientOf(question, facts.caller);
     const request = { phrase: phraseOf(asked), keys: keysOf(asked), sort, isSpared };
     return this.pass({ ...request, asker: question, client, facts });
@@ -112,15 +115,28 @@ export class KubernetesRun extends Run {
     return this.clock.now() < this.#awayUntil ? 'restarted' : undefined;
   }
 
-  protected prepare(kind: FailureKind, entry: Entry, asker: Asker): Promise<unknown> | undefined {
-    const { asked, changeObject } = asker as Question;
+  protected needs(kind: FailureKind, { sort }: Entry, { asked }: Question): string | undefined {
+    if (kind === 'conflict') {
+      const isOfOne = sort === 'write' && asked.name !== undefined;
+      return isOfOne ? undefined : 'a write of an object with a name';
+    }
+    if (kind === 'stale-cache') {
+      if (sort !== 'write') return 'a write';
+      const { resource } = asked;
+      return this.#cached.has(resource) ? undefined : `a client that lists or watches ${resource}`;
+    }
+    if (['restarted', 'overtaken', 'killed-before', 'killed-after'].includes(kind))
+      return undefined;
+    const isOfEvent = kind === 'watch-ended' || kind === 'watch-expired';
+    if (isOfEvent === (sort === 'event')) return undefined;
+    return isOfEvent ? 'an event of a watch' : 'a request, and no event';
+  }
+
+  protected prepare(kind: FailureKind, _: Entry, question: Question): Promise<unknown> | undefined {
     if (kind === 'restarted' && this.lasting() === undefined) {
       this.#awayUntil = this.clock.now() + outageMs;
     }
-    const isWrite = entry.sort === 'write';
-    if (kind === 'conflict' && isWrite && asked.name !== undefined) return changeObject();
-    const needed = unfit(kind, entry);
-    return needed === undefined ? undefined : Promise.reject(new Error(`${kind} needs ${needed}`));
+    return kind === 'conflict' ? question.changeObject() : undefined;
   }
 
   protected isSettledLater(): boolean {
@@ -153,14 +169,4 @@ export class KubernetesRun extends Run {
     this.#letters.set(name, letter);
     return { ...(isDirect ? undefined : this.clientOf(connection)), letter };
   }
-}
-
-/** The request that a failure needs, where this one is none: people name both by hand. */
-function unfit(kind: FailureKind, { sort }: Entry): string | undefined {
-  if (kind === 'conflict') return 'a write of an object with a name';
-  if (kind === 'stale-cache') return sort === 'write' ? undefined : 'a write';
-  if (kind === 'restarted') return undefined;
-  const isOfEvent = kind === 'watch-ended' || kind === 'watch-expired';
-  if (isOfEvent === (sort === 'event')) return undefined;
-  return isOfEvent ? 'an event of a watch' : 'a request, and no event';
 }

@@ -1,0 +1,91 @@
+// A fault that could not be brought about has a problem, and does not count as having hit.
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import type { AddressInfo } from 'node:net';
+import { systemClock } from '@corral/kit';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { LinkWitness } from '../src/index.js';
+import { GrpcClient, until } from './support/client.js';
+import { startOurs } from './support/store.js';
+import type { TestStore } from './support/store.js';
+
+let store: TestStore;
+beforeAll(async () => {
+  store = await startOurs();
+});
+afterAll(() => store.stop());
+
+/** A proxy that can do nothing to the store by itself, and a client of it. */
+async function powerless(): Promise<[LinkWitness, GrpcClient]> {
+  const killLeader = (): Promise<void> => Promise.reject(new Error('nobody leads'));
+  const witness = new LinkWitness({ clock: systemClock, members: () => [], killLeader });
+  const server = createServer((socket) => {
+    const end = witness.before(connect(Number(new URL(store.url).port), '127.0.0.1'), store.url);
+    socket.on('error', () => end.destroy());
+    end.on('error', () => socket.destroy());
+    socket.pipe(end).pipe(socket);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const client = new GrpcClient(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  onTestFinished(() => {
+    client.close();
+    server.close();
+  });
+  return [witness, client];
+}
+
+it.each([
+  ['lease-expired', 'lease-expired needs a lease that the application holds'],
+  ['leader-killed', 'nobody leads'],
+  ['renewal-lost', 'renewal-lost needs a lease renewal'],
+  ['watch-ended', 'watch-ended needs a watch, or an event of one'],
+  ['watch-compacted', 'watch-compacted needs an event of a v3 watch'],
+] as const)('%s misses a put, which passes', async (kind, problem) => {
+  const [witness, client] = await powerless();
+  const { came } = witness.failNext('Put a', kind, 1);
+
+  await client.call('put', { key: 'a' });
+
+  expect(await came).toMatchObject({ problem });
+  expect(await came).not.toHaveProperty('failure');
+});
+
+it('lease-expired misses while the lease cannot be revoked', async () => {
+  const [witness, client] = await powerless();
+  await client.call('leaseGrant', { ttl: 60 });
+
+  for (const key of ['a', 'b']) {
+    const { came } = witness.failNext(`Put ${key}`, 'lease-expired', 1);
+    await client.call('put', { key });
+
+    expect((await came).problem).toContain('leaseRevoke: no member answers');
+    expect(await came).not.toHaveProperty('failure');
+  }
+});
+
+it.each([
+  ['watch-compacted', 'no member answers'],
+  ['leader-killed', 'nobody leads'],
+] as const)('%s that misses at an event has only ended its watch', async (kind, problem) => {
+  const [witness, client] = await powerless();
+  const { came } = witness.failNext('Watch a: put a', kind, 1);
+  const watch = client.open('watch');
+  watch.send({ createRequest: { key: 'a' } });
+  await until(() => watch.got.length === 1);
+
+  await client.call('put', { key: 'a' });
+
+  expect(await watch.ended).toMatchObject({ code: 14 });
+  expect((await came).failure).toBe('watch-ended');
+  expect((await came).problem).toContain(problem);
+});
+
+it('unavailable needs no power over the store', async () => {
+  const [witness, client] = await powerless();
+  const { came } = witness.failNext('Put a', 'unavailable', 1);
+
+  await expect(client.call('put', { key: 'a' })).rejects.toThrow('injected by corral');
+  await expect(client.call('status', {})).rejects.toMatchObject({ code: 14 });
+
+  expect(await came).toMatchObject({ failure: 'unavailable' });
+});
