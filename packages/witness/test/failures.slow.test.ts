@@ -129,6 +129,41 @@ describe.each(stores)('before %s', (_, start) => {
     expect(witness.seen[0]).toMatchObject({ answer: 'taken', failure: 'overtaken' });
   });
 
+  it('a write waits until another client has read its key', async () => {
+    const failure = { name: 'Put a', count: 1, kind: 'overtaken', withinMs: 60_000 } as const;
+    witness.begin({ failure: { ...failure, until: 'read' } });
+    using client = new GrpcClient(url);
+    using other = new GrpcClient(url);
+
+    const put = client.call('put', { key: 'a', value: 'first' });
+    await until(() => witness.seen.length > 0);
+    await client.call('range', { key: 'a' });
+    await other.call('range', { key: 'b' });
+    const { count } = await other.call('range', { key: 'a' });
+    await put;
+
+    expect(count).toBe(0);
+    expect(witness.seen[0]).toMatchObject({ answer: 'taken', failure: 'overtaken' });
+    expect(witness.seen.map(({ connection }: EtcdSeen) => connection)).toEqual([1, 1, 2, 2]);
+  });
+
+  it('a v2 write waits until another client has found its key missing', async () => {
+    const failure = {
+      name: 'PUT /v2/keys/r',
+      count: 1,
+      kind: 'overtaken',
+      withinMs: 60_000,
+    } as const;
+    witness.begin({ failure: { ...failure, until: 'read' } });
+
+    const put = ask(`${url}/v2/keys/r?value=1`, { method: 'PUT' });
+    await until(() => witness.seen.length > 0);
+    const get = await ask(`${url}/v2/keys/r`);
+
+    expect([get.status, (await put).status]).toEqual([404, 201]);
+    expect(witness.seen[0]?.failure).toBe('overtaken');
+  });
+
   it('nobody is overtaken by the next attempt of a program that has given up', async () => {
     witness.begin({ failure: { name: 'Put a', count: 1, kind: 'overtaken' } });
     const body = JSON.stringify({ key: 'YQ==', value: 'MQ==' });

@@ -183,7 +183,26 @@ it('has a case, too, for a rival who found the key, and one whose write has no a
     racesOf(seen, learn([seen])).map(({ name }) => name);
 
   expect(namesIn(...ann, ...bob)).toEqual(['Put rooms/10']);
-  expect(namesIn(...ann, booking('B', 'read', ten))).toEqual([]);
   expect(namesIn(...ann, booking('A', 'read', ten), booking('A', 'write', eleven))).toEqual([]);
   expect(namesIn(...ann, booking('B', 'write', ten, ''))).toEqual(['Put rooms/10']);
+});
+
+it('holds a write until another client has read its key, where that one then did nothing', () => {
+  const keys = [oneKey('owner')];
+  const request = (text: string, client: string, connection: number, at = 0): Seen => {
+    const sort = text.startsWith('Get') ? 'read' : 'write';
+    const [one] = run([sort, text]);
+    return { ...one!, at, client, connection, keys, wrote: sort === 'write' ? keys : [] };
+  };
+  const first = [request('Get `owner`', 'A', 1), request('Put `owner`', 'A', 1)];
+  const racesIn = (...seen: readonly Seen[]): unknown => racesOf(seen, learn([seen]));
+  const race = { name: 'Put owner', count: 1, kind: 'overtaken', withinMs: 600, until: 'read' };
+
+  expect(racesIn(...first, request('Get `owner`', 'B', 2, 300))).toEqual([race]);
+  // A client gets the letter of one that has disconnected.
+  expect(racesIn(...first, request('Get `owner`', 'A', 2, 300))).toEqual([race]);
+  expect(racesIn(...first, request('Get all below `o`', 'A', 2, 300))).toEqual([]);
+  expect(racesIn(...first, request('Get `owner`', 'A', 1, 300))).toEqual([]);
+  expect(racesIn(...first, request('Get `owner`', 'B', 2, 60_000))).toEqual([]);
+  expect(racesIn(first[1]!, request('Get `owner`', 'B', 2, 300))).toEqual([]);
 });

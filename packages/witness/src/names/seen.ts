@@ -39,6 +39,8 @@ export type Failure = {
   readonly times?: number;
   /** How long `overtaken` waits for somebody else; default 2 s. */
   readonly withinMs?: number;
+  /** `overtaken` also goes on when another client has read one of its keys; by default only a write counts. */
+  readonly until?: 'read';
 };
 
 /** Part of each injected error whose text no client acts on: a test that prints it has seen the fault. */

@@ -12,7 +12,7 @@ export interface NextFailure {
   cancel(): boolean;
 }
 
-type Awaited = Pick<Failure, 'name' | 'kind' | 'withinMs'> & {
+type Awaited = Pick<Failure, 'name' | 'kind' | 'withinMs' | 'until'> & {
   isMeant(name: string, count: number): boolean;
   /** How often it still hits. */
   times: number;

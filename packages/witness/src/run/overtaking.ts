@@ -1,10 +1,12 @@
-// Holds a request back until another one has written one of its keys, as when somebody else is quicker.
+// Holds a request back until another one has written or read one of its keys, as when somebody else is quicker.
 import type { Clock } from '@corral/kit';
 import { haveCommonKeys } from '../names/key-ranges.js';
 import type { KeyRange } from '../names/key-ranges.js';
 
 type Waiting = {
   readonly keys: readonly KeyRange[];
+  /** Its own connection, where reads over other ones overtake it. */
+  readonly readersBesides: object | undefined;
   readonly goOn: (isOvertaken: boolean) => void;
 };
 
@@ -20,12 +22,12 @@ export class Overtaking {
     return this.#waiting.size === 0;
   }
 
-  /** Whether another request writes such a key in time. False, too, when `asker` gives up before. */
-  async wait(asker: object, keys: readonly KeyRange[], withinMs: number): Promise<boolean> {
+  /** Whether another request overtakes it in time. False, too, when `asker` gives up before. */
+  async wait(asker: object, rivals: Omit<Waiting, 'goOn'>, withinMs: number): Promise<boolean> {
     let isOvertaken = false;
     const over = new AbortController();
     this.#waiting.set(asker, {
-      keys,
+      ...rivals,
       goOn: (found) => {
         isOvertaken = found;
         over.abort();
@@ -40,6 +42,13 @@ export class Overtaking {
   givenUp(asker: object): void {
     this.#waiting.get(asker)?.goOn(false);
     this.#waiting.delete(asker);
+  }
+
+  /** The store has served a read of these keys. */
+  read(keys: readonly KeyRange[], connection: object): void {
+    for (const { keys: own, readersBesides = connection, goOn } of this.#waiting.values()) {
+      if (readersBesides !== connection && haveCommonKeys(own, keys)) goOn(true);
+    }
   }
 
   /** The store has changed these keys. */

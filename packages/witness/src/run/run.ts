@@ -146,7 +146,7 @@ export abstract class Run {
   #verdictOn(
     entry: Entry,
     request: Request,
-    awaited: Pick<Failure, 'kind' | 'withinMs'> | undefined,
+    awaited: Pick<Failure, 'kind' | 'withinMs' | 'until'> | undefined,
   ): Verdict | undefined {
     const { asker } = request;
     const kind = awaited?.kind ?? this.lasting(request);
@@ -157,7 +157,7 @@ export abstract class Run {
       return undefined;
     }
     if (kind === 'overtaken') {
-      return { kind, ready: this.#letOvertake(entry, asker, awaited?.withinMs) };
+      return { kind, ready: this.#letOvertake(entry, asker, awaited) };
     }
     if (kind === 'killed-before' || kind === 'killed-after') {
       return this.#deaths.doom(kind, entry, asker.connection) ? { kind } : undefined;
@@ -174,16 +174,22 @@ export abstract class Run {
   async #letOvertake(
     entry: Entry,
     { connection }: Asker,
-    withinMs = overtakenWithinMs,
+    { withinMs = overtakenWithinMs, until }: Pick<Failure, 'withinMs' | 'until'> = {},
   ): Promise<void> {
     connection.onGone(() => this.givenUp(entry));
-    if (await this.#overtaking.wait(entry, entry.keys, withinMs)) entry.failure = 'overtaken';
-    else entry.problem = 'nobody else wrote these keys meanwhile';
+    const rivals = { keys: entry.keys, readersBesides: until === 'read' ? connection : undefined };
+    if (await this.#overtaking.wait(entry, rivals, withinMs)) entry.failure = 'overtaken';
+    else entry.problem = `nobody else ${until ?? 'wrote'} these keys meanwhile`;
   }
 
   /** The program does not wait for the answer any more. */
   givenUp(entry: Entry): void {
     this.#overtaking.givenUp(entry);
+  }
+
+  /** The server has served that read. */
+  read({ keys }: Entry, { connection }: Asker): void {
+    this.#overtaking.read(keys, connection);
   }
 
   /** The server has changed these keys. */

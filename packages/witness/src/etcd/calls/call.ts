@@ -59,6 +59,7 @@ class OneRequest implements Call {
     if (this.#run.isIdle) return undefined;
     const entry = this.#entry;
     if (entry !== undefined) entry.answer ??= answerOf(this.#name, this.#request, message);
+    if (entry?.sort === 'read') this.#run.read(entry, this.#asker);
     const verdict = this.#run.applied(entry, changesOf(this.#name, this.#request, message));
     if (entry !== undefined) this.#run.settled(entry);
     return verdict;

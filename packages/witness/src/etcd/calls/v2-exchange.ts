@@ -79,6 +79,8 @@ export class V2Exchange implements Exchange {
       if (this.#isWatch && answer.action !== undefined) verdict = this.#event(answer) ?? verdict;
       else entry.answer = answerOf(this.#line.method, answer);
     }
+    const isRead = entry.sort === 'read' && (status === 200 || status === 404);
+    if (isLast && isRead) this.#run.read(entry, this.#line);
     if (isLast && status < 300) {
       entry.answer ??= 'answered';
       if (entry.sort === 'write') return this.#run.written(entry, [this.#range]);

@@ -5,7 +5,7 @@ import type { Parts } from '../../names/phrase.js';
 import { haveCommonKeys } from '../../names/key-ranges.js';
 import type { KeyRange } from '../../names/key-ranges.js';
 import { keysOf, withKeys } from '../../names/phrase.js';
-import { overtakenWithin } from '../../names/races.js';
+import { isWithinReach, overtakenWithin } from '../../names/races.js';
 import type { Vocabulary } from '../../names/vocabulary.js';
 import { Names } from '../../names/vocabulary.js';
 
@@ -47,7 +47,8 @@ function allClassesIn(run: readonly Seen[], vocabulary: Vocabulary): readonly Cl
 
 /**
  * Writes of keys that were read before, and watches, where another request writes such a key later: with another order
- * the program may lose that write. Those whose rival was nearest come first, since it comes again most surely.
+ * the program may lose that write. Or where another client reads it later, and might have acted had it come first.
+ * Rivals that write come first, and of them the nearest, since it comes again most surely.
  */
 function racesIn({ requests: named, root }: Named): readonly Class[] {
   const counts = new Map<string, number>();
@@ -59,19 +60,24 @@ function racesIn({ requests: named, root }: Named): readonly Class[] {
     const { sort, keys = [] } = seen;
     if (sort !== 'write' && sort !== 'watch') continue;
     const later = named.slice(i + 1, i + 1 + lookedAtMost).map((one) => one.seen);
-    const rival = rivalOf(seen, later);
-    if (rival === undefined) continue;
-    const wasRead = named
+    const check = named
       .slice(Math.max(0, i - lookedAtMost), i)
-      .some(({ seen: one }) => one.sort === 'read' && haveCommonKeys(one.keys ?? [], keys));
-    if (!wasRead) continue;
+      .findLast(({ seen: one }) => isReadOf(keys, one))?.seen;
+    if (check === undefined) continue;
+    const rival = rivalOf(seen, later) ?? readerOf(seen, check, later);
+    if (rival === undefined) continue;
     const withinMs = overtakenWithin(rival.at - seen.at);
     const group = groupOf(sort, parts, root);
-    races.set(group, [...(races.get(group) ?? []), { name, count, kind: 'overtaken', withinMs }]);
+    const until = rival.sort === 'read' && ({ until: 'read' } as const);
+    const race: Failure = { name, count, kind: 'overtaken', withinMs, ...until };
+    races.set(group, [...(races.get(group) ?? []), race]);
   }
   return [...races.values()].map((failures) => ({
     isWhole: true,
-    failures: failures.toSorted((a, b) => (a.withinMs ?? 0) - (b.withinMs ?? 0)),
+    failures: failures.toSorted(
+      (a, b) =>
+        Number('until' in a) - Number('until' in b) || (a.withinMs ?? 0) - (b.withinMs ?? 0),
+    ),
   }));
 }
 
@@ -93,6 +99,21 @@ function rivalOf({ sort, keys = [], client }: Seen, later: readonly Seen[]): See
   return (
     reader && later.slice(at).find((one) => one.sort === 'write' && one.client === reader.client)
   );
+}
+
+/**
+ * Check, then act: the next read of a written key by another client. A client may have the letter of one that has
+ * disconnected, so the same check over another connection counts, too.
+ */
+function readerOf(write: Seen, check: Seen, later: readonly Seen[]): Seen | undefined {
+  const isOfAnother = ({ client, connection, text }: Seen): boolean =>
+    client !== write.client || (connection !== write.connection && text === check.text);
+  const reader = later.find((one) => isReadOf(write.wrote ?? [], one) && isOfAnother(one));
+  return reader !== undefined && isWithinReach(reader.at - write.at) ? reader : undefined;
+}
+
+function isReadOf(keys: readonly KeyRange[], { sort, keys: read = [] }: Seen): boolean {
+  return sort === 'read' && haveCommonKeys(read, keys);
 }
 
 type Named = {

@@ -9,6 +9,8 @@ export type EtcdSeen = Seen & {
   readonly leases?: number;
   /** A write that was applied, and put a key, after an injected expiry had taken a key from its client. */
   readonly isAfterLeaseLoss?: boolean;
+  /** The number of its connection, from 1 in each run. */
+  readonly connection?: number;
   /** It came over the v2 API, whose events cannot be compacted away. */
   readonly isV2?: boolean;
 };

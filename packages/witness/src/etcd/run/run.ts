@@ -3,6 +3,7 @@ import { errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { withKeys } from '../../names/phrase.js';
 import type { FailureKind } from '../../names/seen.js';
+import type { Connection } from '../../run/clients.js';
 import type { Asker, Entry, Request } from '../../run/entry.js';
 import { Run } from '../../run/run.js';
 import type { RunOptions, Verdict } from '../../run/run.js';
@@ -27,6 +28,8 @@ export class EtcdRun extends Run {
   readonly #store: Store;
   readonly #losses: LeaseLosses | undefined;
   readonly #election: Election;
+  readonly #numbers = new WeakMap<Connection, number>();
+  #connections = 0;
 
   constructor(clock: Clock, store: Store, run: RunOptions = {}) {
     const expires = run.failure?.kind === 'lease-expired';
@@ -46,7 +49,8 @@ export class EtcdRun extends Run {
   override pass(request: EtcdRequest): [entry: Entry, verdict?: Verdict] {
     if (this.isIdle) return super.pass(request);
     const parts = withKeys(request.phrase.parts, (key) => this.leases.hide(key));
-    const facts = { leases: this.leases.size, isV2: request.isV2 ?? false };
+    const connection = this.#numberOf(request.asker.connection);
+    const facts = { connection, leases: this.leases.size, isV2: request.isV2 ?? false };
     const [entry, found] = super.pass({ ...request, parts, facts });
     this.#losses?.sent(entry, this.#ownerOf(request.asker));
     // A fault at an event ends its watch, also where it then misses.
@@ -112,6 +116,12 @@ export class EtcdRun extends Run {
   protected isSettledLater({ sort }: Entry, kind: FailureKind | undefined): boolean {
     if (kind === 'no-leader') return sort === 'read' || sort === 'write';
     return kind === 'watch-compacted';
+  }
+
+  #numberOf(connection: Connection): number {
+    const number = this.#numbers.get(connection) ?? ++this.#connections;
+    this.#numbers.set(connection, number);
+    return number;
   }
 
   #ownerOf({ connection, isPooled }: Caller): string {
