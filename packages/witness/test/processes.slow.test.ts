@@ -1,11 +1,12 @@
 // Clients as processes of the machine: a letter for each, and the death of the one that sends a write.
-import { execFile, spawn } from 'node:child_process';
+import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { systemClock } from '@corral/kit';
+import { tellNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { Witness } from '../src/index.js';
 import { GrpcClient } from './support/client.js';
@@ -111,6 +112,38 @@ it.each([
   await once(command, 'exit');
 
   expect(witness.seen[0]?.failure).toBe(hit);
+});
+
+it.for([
+  ['never kills the command', ['sh', 'program.sh'], null],
+  ['kills what the command has started', ['sh', '-c', 'sh program.sh; true'], 'killed-before'],
+  [
+    'kills a program that the command has put into the background',
+    ['sh', '-c', `mkfifo go; { (sh -c 'read go <go; exec sh program.sh' &); echo >go; } | cat`],
+    'killed-before',
+  ],
+] as const)('as process 1 of a container it %s', async ([, command, failure], { skip }) => {
+  const apart = ['--map-root-user', '--pid', '--fork', '--mount-proc'];
+  if (spawnSync('unshare', [...apart, 'true']).status !== 0) {
+    tellNotTested(
+      'not tested: --kill as process 1, since unshare cannot make a PID namespace here',
+    );
+    skip();
+  }
+  const runSources = join(import.meta.dirname, '../../../tools/run-sources.js');
+  const main = join(import.meta.dirname, 'support/first-process.ts');
+
+  const said = await run(
+    'unshare',
+    ...apart,
+    process.execPath,
+    runSources,
+    main,
+    store.url,
+    ...command,
+  );
+
+  expect(JSON.parse(said)).toEqual({ pid: 1, code: 0, failure });
 });
 
 it('looks for no process where none is to be killed: that takes milliseconds for each connection', async () => {

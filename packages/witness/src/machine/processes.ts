@@ -12,7 +12,7 @@ export function processesBehind(ports: Ports): readonly Process[] {
   const socket = socketAt(ports);
   const pid = socket === undefined ? undefined : ownerOf(socket);
   const found: Process[] = [];
-  for (let next = pid; next !== undefined && next > 1; next = parentOf(next)) {
+  for (let next = pid; next !== undefined && next > 0; next = parentOf(next)) {
     const words = readable(() => readFileSync(`/proc/${next}/cmdline`, 'utf8').split('\0'));
     if (words !== undefined) found.push({ pid: next, words: words.slice(0, -1) });
   }

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { processesBehind } from '../machine/processes.js';
 import type { Ports, Process } from '../machine/processes.js';
-import { isTestRunner, programOf, victimsAmong } from './victims.js';
+import { isAdopted, isTestRunner, programOf, victimsAmong } from './victims.js';
 
 /** A connection of a client, to one of the members. */
 export interface Connection {
@@ -90,7 +90,7 @@ function describe(owner: Process, parent: Process | undefined): Omit<Client, 'le
     pid: owner.pid,
     process: owner.words.join(' '),
     program: basename(programOf(owner.words)),
-    isTest: parent?.pid === process.pid || isTestRunner(owner, parent),
+    isTest: (parent?.pid === process.pid && !isAdopted(owner.pid)) || isTestRunner(owner, parent),
   };
 }
 

@@ -5,9 +5,14 @@ import type { Process } from '../machine/processes.js';
 
 const interpreter = /^(python[\d.]*|node|java|ruby|bun|deno|(ba|da)?sh)$/;
 /** Options of interpreters whose value is a word of its own, and not the program. */
-const withValue = /^(-cp|-classpath|--class-path|-r|--require|--import|--loader|-X|-W)$/;
+const withValue =
+  /^(-cp|-classpath|--class-path|-r|--require|--import|--loader|-X|-W|--add-(opens|exports|modules|reads)|--module-path)$/;
 const runnerName =
-  /^(py\.?test|unittest|vitest|jest|mocha|ava|tap|tox|ctest|gradlew?|mvnw?)\b|junit|surefire|gradle|\.test$|\.(test|spec)\.\w+$|^test_\w+\.py$|_test\.py$/i;
+  /^(py\.?test|unittest|vitest|jest|mocha|ava|tap|tox|ctest|gradlew?|mvnw?)\b|junit|surefire|gradle|plexus\.classworlds|\.test$|\.(test|spec)\.\w+$|^test_\w+\.py$|_test\.py$/i;
+/** Of `go test` and `cargo test`. */
+const testBinary = /\.test$|(^|\/)deps\/[\w-]+-[\da-f]{16}$/;
+/** What `python -c` runs in a worker of pytest-xdist. */
+const xdistWorker = 'import sys;exec(eval(sys.stdin.readline()))';
 /** Runners in JavaScript start workers of any name, and some give them a title. */
 const runnerPart = /\/node_modules\/(vitest|tinypool|jest[\w-]*|mocha|ava|tap)\/|^node \(vitest/;
 
@@ -29,7 +34,10 @@ export function victimsAmong(
 /** Without the command itself, which is our child. */
 function startedByCommand(processes: readonly Process[]): readonly Process[] {
   const ours = processes.findIndex(({ pid }) => pid === process.pid);
-  if (ours !== -1) return processes.slice(0, Math.max(0, ours - 1));
+  if (ours !== -1) {
+    const below = processes.slice(0, ours);
+    return below.filter(({ pid }, i) => i < ours - 1 || isAdopted(pid));
+  }
   // One that went into the background has lost its parents, and is still in the session that the command leads.
   const stranger = processes.findIndex(({ pid }) => {
     const leader = sessionOf(pid);
@@ -38,11 +46,18 @@ function startedByCommand(processes: readonly Process[]): readonly Process[] {
   return stranger === -1 ? processes : processes.slice(0, stranger);
 }
 
+/** Process 1 is also the parent of all that went into the background. They are in a session that the command leads. */
+export function isAdopted(child: number): boolean {
+  const leader = sessionOf(child);
+  return leader !== undefined && leader !== child && parentOf(leader) === process.pid;
+}
+
 /** Tests whose clients live in the process of their runner would end with it, and tell nothing. */
 export function isTestRunner({ words }: Process, parent: Process | undefined): boolean {
   const [file = ''] = words;
-  // Tests in Go often start their own binary once more, as the program.
-  if (file.endsWith('.test') && parent?.words[0] === file) return false;
+  // Compiled tests often start their own binary once more, as the program.
+  if (testBinary.test(file)) return parent?.words[0] !== file;
+  if (words.includes(xdistWorker) || file.startsWith('[pytest-xdist ')) return true;
   const program = programOf(words);
   const isNodeTest = basename(file) === 'node' && words.includes('--test');
   return isNodeTest || runnerName.test(basename(program)) || runnerPart.test(program);
@@ -51,6 +66,9 @@ export function isTestRunner({ words }: Process, parent: Process | undefined): b
 /** The file that runs, or the script, module or class that its interpreter runs. Other words may be any paths. */
 export function programOf([file = '', ...words]: readonly string[]): string {
   if (!interpreter.test(basename(file))) return file;
+  const jar = basename(file) === 'java' ? words.indexOf('-jar') : -1;
+  // Surefire puts the time into the name of its file.
+  if (jar !== -1) return (words[jar + 1] ?? file).replace(/(surefirebooter)[\d_-]+/, '$1');
   const at = words.findIndex(
     (one, i) => !one.startsWith('-') && !withValue.test(words[i - 1] ?? ''),
   );
