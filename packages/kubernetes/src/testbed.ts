@@ -18,8 +18,8 @@ export type TestbedOptions = ControlPlaneOptions & {
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** Controllers answer the loss of an object with new ones, until its owner is gone, too. */
-const settling = { rounds: 5, ms: 200 };
+/** The time that controllers get to react to a reset. */
+const settlingMs = 200;
 
 export class Testbed implements AsyncDisposable {
   readonly witness = new KubernetesWitness(systemClock);
@@ -59,10 +59,9 @@ export class Testbed implements AsyncDisposable {
     this.#standIns?.clear();
     await this.#store.delete({ prefix: envtestPrefix });
     const hasControllers = this.#options.programs.controllers !== undefined;
-    for (let round = 0; round < settling.rounds; round += 1) {
-      if ((await this.#baseline?.restore()) === 0) break;
-      if (hasControllers) await systemClock.sleep(settling.ms);
-    }
+    await this.#baseline?.settle(async (round) => {
+      if (hasControllers || round > 1) await systemClock.sleep(settlingMs);
+    });
     // Tests that define a kind again wait until discovery has it, and must not meet the old one there.
     await this.#plane.until('an API server without the kinds of the last run', async () =>
       (await this.#groupsNow()).every((name) => this.#groups.includes(name)),

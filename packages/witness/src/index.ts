@@ -2,7 +2,7 @@
 export { Witness } from './etcd/witness.js';
 export { LinkWitness } from './etcd/link-witness.js';
 export type { LocalEnd } from './etcd/local-end.js';
-export { WitnessError } from './etcd/links/address.js';
+export { WitnessError } from './run/witness-error.js';
 export type { Tls } from './etcd/links/member-proxy.js';
 export { FaithfulProxy, FaithfulProxy as SideDoor } from './etcd/faithful-proxy.js';
 export { freePort } from './machine/ports.js';

@@ -1,6 +1,7 @@
 // The objects that a control plane began with, and the way back to them. It leads through the store, below the API
 // server: so no finalizer holds an object, and no namespace waits for a controller.
 import type { Etcd3Client, Operation } from '@corral/etcd-client/v3';
+import { ClusterError } from '@corral/kit';
 
 /** Of our own API server. */
 const prefix = '/registry/';
@@ -8,6 +9,10 @@ const prefix = '/registry/';
 const living = /^\/registry\/(masterleases\/|leases\/(kube-node-lease\/|kube-system\/apiserver-))/;
 /** As many as etcd takes in one transaction, and far less than the longest request. */
 const [operationsMax, bytesMax] = [128, 512 * 1024];
+
+/** Controllers answer the loss of an object with new ones, until its owner is gone, too. */
+const roundsMax = 25;
+const keysShown = 5;
 
 export class Baseline {
   readonly #store: Etcd3Client;
@@ -22,8 +27,18 @@ export class Baseline {
     return new Baseline(store, await valuesIn(store));
   }
 
-  /** Gives the number of objects that differed. */
-  async restore(): Promise<number> {
+  /** Restores until nothing differs, with `pause` between the rounds. Throws ClusterError. */
+  async settle(pause: (round: number) => Promise<void>): Promise<void> {
+    for (let round = 1; ; round += 1) {
+      const keys = await this.#restore();
+      if (keys.length === 0) return;
+      if (round === roundsMax) throw unsettled(keys);
+      await pause(round);
+    }
+  }
+
+  /** Gives the keys of the objects that differed. */
+  async #restore(): Promise<readonly string[]> {
     const now = await valuesIn(this.#store);
     const added = [...now.keys()].filter((key) => !this.#values.has(key));
     const changed = [...this.#values].filter(
@@ -43,8 +58,18 @@ export class Baseline {
     for (const key of added) await add({ delete: key }, key.length);
     for (const [put, value] of changed) await add({ put, value }, value.length);
     await send();
-    return added.length + changed.length;
+    return [...added, ...changed.map(([key]) => key)];
   }
+}
+
+function unsettled(keys: readonly string[]): ClusterError {
+  const shown = keys.slice(0, keysShown).map((key) => key.slice(prefix.length));
+  const more = keys.length > keysShown ? ` and ${keys.length - keysShown} more` : '';
+  return new ClusterError(
+    'E_FAILED',
+    `cannot reset the API server: after ${roundsMax} rounds, objects are still changing: ${shown.join(', ')}${more}; ` +
+      'make sure that the test command stops every process that it starts',
+  );
 }
 
 async function valuesIn(store: Etcd3Client): Promise<ReadonlyMap<string, Buffer>> {

@@ -32,7 +32,7 @@ export class KubernetesWitness {
     return { url: front.url, close };
   }
 
-  /** What has passed since `begin`, but for what the test reads. It grows, and answers come later. */
+  /** What has passed since `begin`, but for what the test reads. It grows, and answers come later. Throws WitnessError. */
   get seen(): readonly Seen[] {
     return this.#run.seen;
   }

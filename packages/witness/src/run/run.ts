@@ -14,6 +14,7 @@ import { Deaths } from './deaths.js';
 import { Entry } from './entry.js';
 import type { Asker, Request } from './entry.js';
 import { Overtaking } from './overtaking.js';
+import { WitnessError } from './witness-error.js';
 
 /** For how long a server has no leader, or is not there. */
 export const outageMs = 2_000;
@@ -37,7 +38,8 @@ export type RunOptions = {
 };
 
 export abstract class Run {
-  readonly seen: Entry[] = [];
+  readonly #seen: Entry[] = [];
+  #error: WitnessError | undefined;
   readonly #isNoted: boolean;
   protected readonly clock: Clock;
   readonly #begun: number;
@@ -60,6 +62,20 @@ export abstract class Run {
     this.#isNoted = run.isNoted ?? true;
     this.#clients = run.clients && new Clients(tool, run.clients);
     this.#deaths = new Deaths(this.#clients);
+  }
+
+  /** Throws WitnessError after an exception in the proxy: such a run says nothing about the application. */
+  get seen(): readonly Entry[] {
+    if (this.#error !== undefined) throw this.#error;
+    return this.#seen;
+  }
+
+  /** An exception of the proxy's own code has cost a client its request. */
+  broke(cause: unknown): void {
+    const message = `the fault-injection proxy failed and dropped a connection: ${errorMessage(cause)}; this is a bug in Corral, please report it`;
+    const error = new WitnessError('E_WITNESS_INTERNAL', message, { cause });
+    if (this.#isNoted) this.#error ??= error;
+    else process.emitWarning(error);
   }
 
   /** Nobody wants to know what passes now. */
@@ -138,7 +154,7 @@ export abstract class Run {
     if (isSpared) entry.isSpared = true;
     if (this.#isNoted) {
       this.#counts.set(counted, count);
-      this.seen.push(entry);
+      this.#seen.push(entry);
     }
     return entry;
   }

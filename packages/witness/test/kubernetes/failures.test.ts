@@ -121,6 +121,27 @@ describe.each([
     expect(await text(body)).toMatch(/"message":"[^"]+ \(injected by corral\)"/);
   });
 
+  it('an exception in the proxy is thrown in place of what was seen', async () => {
+    const spares = (): boolean => {
+      throw new Error('planted');
+    };
+    await witness.begin({ spares });
+
+    await expect(ask('GET', url)).rejects.toThrow();
+
+    expect(() => witness.seen).toThrow('proxy failed and dropped a connection: planted');
+  });
+
+  it('a server that is gone, or a lost response to a watch, is no error of the proxy', async () => {
+    await begin('watch pods in default', 'answer-lost');
+
+    await expect(ask('GET', `${url}?watch=1`)).rejects.toThrow();
+    server.close().closeAllConnections();
+    await expect(ask('GET', url)).rejects.toThrow();
+
+    expect(witness.seen).toHaveLength(2);
+  });
+
   it('users stay who they are, and cannot name others', async () => {
     const forged = { 'x-remote-user': 'root' };
 

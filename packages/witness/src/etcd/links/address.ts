@@ -1,7 +1,5 @@
 // Where a member listens.
-import { CodedError } from '@corral/kit';
-
-export class WitnessError extends CodedError<'E_WITNESS_MEMBER'> {}
+import { WitnessError } from '../../run/witness-error.js';
 
 export type Address = { readonly url: string; readonly host: string; readonly port: number };
 

@@ -59,7 +59,7 @@ export class Http1Link {
   #read(reader: Http1Reader, chunk: Buffer, take: (piece: Piece) => void): void {
     try {
       for (const piece of reader.read(chunk)) {
-        take(piece);
+        if (!this.#step(() => take(piece))) return;
         if (!this.#isUpgraded) continue;
         this.#pair.send(this.#pair.client, piece.rest);
         return;
@@ -67,6 +67,18 @@ export class Http1Link {
     } catch {
       // What cannot be read is no HTTP, and a member would end the connection, too.
       this.#pair.destroy();
+    }
+  }
+
+  /** False: it has thrown, and the connection is gone. */
+  #step(handle: () => void): boolean {
+    try {
+      handle();
+      return true;
+    } catch (error) {
+      this.#run.broke(error);
+      this.#pair.destroy();
+      return false;
     }
   }
 
@@ -111,13 +123,14 @@ export class Http1Link {
       this.#pass(piece, open);
     } else if (ready !== undefined) {
       this.#waiting = [];
-      void ready.then(() => {
+      const goOn = (): void => {
         const waiting = this.#waiting ?? [];
         this.#waiting = undefined;
         if (error === undefined) this.#pass(piece, open);
         else this.#refuse(piece, open, error);
         for (const next of waiting) this.#clientSends(next);
-      });
+      };
+      void ready.then(() => this.#step(goOn));
     } else if (error !== undefined) {
       this.#refuse(piece, open, error);
     } else {

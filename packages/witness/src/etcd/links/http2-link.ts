@@ -45,6 +45,9 @@ const stopped: Failure = {
   message: marked(failures.serverStopped.message),
 };
 
+/** The names of errors that a side causes by breaking the protocol. */
+const ofPeers: ReadonlySet<string> = new Set(['ConnectionError', 'HpackError']);
+
 /** A frame, whose payload lies in `bytes` from `begin` to `end`. */
 type Frame = {
   readonly type: number;
@@ -105,11 +108,16 @@ export class Http2Link {
   }
 
   #read(reader: FrameReader, chunk: Buffer): void {
-    if (this.#pair.client.writableEnded) return;
+    if (!this.#pair.client.writableEnded) this.#step(() => reader.read(chunk));
+  }
+
+  /** Handles frames, and sends what comes of them. */
+  #step(handle: () => void): void {
     try {
-      reader.read(chunk);
-    } catch {
+      handle();
+    } catch (error) {
       // What cannot be read is no HTTP/2, and a member would end the connection, too.
+      if (!(error instanceof Error && ofPeers.has(error.name))) this.#run.broke(error);
       this.#pair.destroy();
       return;
     }
@@ -135,7 +143,7 @@ export class Http2Link {
     } else if (type === frameType.settings) {
       this.#fromMember.isTableLowered ||= lowersTable(frame);
       this.#toMember.push(limited(frame));
-    } else if (type === frameType.windowUpdate && id === 0) {
+    } else if (type === frameType.windowUpdate && id === 0 && frame.end - frame.begin === 4) {
       this.#widen(frame);
     } else if (stream === undefined) {
       this.#toMember.push(wholeOf(frame));
@@ -204,14 +212,14 @@ export class Http2Link {
       this.#toMember.push(wholeOf(frame));
     } else if (ready !== undefined) {
       const waiting = (stream.waiting = [] as (() => void)[]);
-      void ready.then(() => {
+      const goOn = (): void => {
         stream.waiting = undefined;
         if (error !== undefined) this.#end(stream, error);
         if (stream.isOver) this.#creditClient(frame);
         else this.#toMember.push(wholeOf(frame));
         for (const takeUp of waiting) takeUp();
-        this.#flush();
-      });
+      };
+      void ready.then(() => this.#step(goOn));
     } else {
       this.#creditClient(frame);
       this.#end(stream, error ?? stopped);
@@ -299,7 +307,7 @@ export class Http2Link {
       this.#toClient.push(numberFrame(frameType.reset, stream.id, http2Error.none));
     };
     if (ready === undefined) tell();
-    else void ready.then(tell).then(() => this.#flush());
+    else void ready.then(() => this.#step(tell));
   }
 
   /** Data that goes no further is no longer under way for the side that sent it. */

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { drained } from '@corral/kit';
+import { drained, systemErrorCode } from '@corral/kit';
 import type { Entry } from '../../run/entry.js';
 import type { Verdict } from '../../run/run.js';
 import { eventsIn } from '../names/events.js';
@@ -44,14 +44,15 @@ export class Exchange {
       const asked = readRequest(method, target);
       if (asked === undefined) await this.#passUnnamed(body);
       else await this.#passNamed(this.#questionOf(asked, body), body);
-    } catch {
+    } catch (error) {
+      if (!this.#gone.signal.aborted && !isOfConnection(error)) this.#way.run.broke(error);
       this.cut();
     }
   }
 
   /** The stream ends without a proper end; with HTTP/1.1, the connection. */
   cut(): void {
-    this.#response.destroy(new Error('cut'));
+    this.#response.destroy(Object.assign(new Error('cut'), { code: 'ECONNRESET' }));
   }
 
   #questionOf(asked: Asked, body: Buffer): Question {
@@ -141,7 +142,11 @@ export class Exchange {
     }
     const answer = await server.send(this.#sent, body, this.#gone.signal);
     entry.answer = answerOf(asked, answer.statusCode ?? 0);
-    if (entry.failure === 'answer-lost') throw new Error('its answer is lost');
+    if (entry.failure === 'answer-lost') {
+      answer.destroy();
+      this.cut();
+      return;
+    }
     run.settled(entry);
     this.#beginAnswer(answer);
     this.#response.flushHeaders();
@@ -166,6 +171,12 @@ export class Exchange {
     const passed = Object.entries(headers).filter(([name]) => !hopHeaders.test(name));
     this.#response.writeHead(statusCode, Object.fromEntries(passed));
   }
+}
+
+/** Errors of sockets and streams have a code. So do Node's complaints about our arguments, which have these classes. */
+function isOfConnection(error: unknown): boolean {
+  const isMisuse = error instanceof TypeError || error instanceof RangeError;
+  return !isMisuse && systemErrorCode(error) !== undefined;
 }
 
 /** A key that no object has. */

@@ -1,0 +1,34 @@
+// The way back to the first objects, while controllers create new ones.
+import type { Etcd3Client, Operation } from '@corral/etcd-client/v3';
+import { expect, it } from 'vitest';
+import { Baseline } from '../src/control-plane/baseline.js';
+
+/** A store in which a pod comes back so many times. */
+async function withReturningPod(times: number): Promise<[Baseline, deleted: Operation[]]> {
+  const deleted: Operation[] = [];
+  let left = 0;
+  const pod = { key: '/registry/pods/default/web', valueBytes: Buffer.alloc(0) };
+  const store = {
+    list: () => Promise.resolve({ kvs: left-- > 0 ? [pod] : [] }),
+    txn: ({ then }: { then: Operation[] }) => Promise.resolve(deleted.push(...then)),
+  };
+  const baseline = await Baseline.of(store as unknown as Etcd3Client);
+  left = times;
+  return [baseline, deleted];
+}
+
+const noPause = (): Promise<void> => Promise.resolve();
+
+it('deletes an object as often as it comes back', async () => {
+  const [baseline, deleted] = await withReturningPod(7);
+
+  await baseline.settle(noPause);
+
+  expect(deleted).toHaveLength(7);
+});
+
+it('names the objects that keep coming back', async () => {
+  const [baseline] = await withReturningPod(Infinity);
+
+  await expect(baseline.settle(noPause)).rejects.toThrow(/still changing.*pods\/default\/web/);
+});
