@@ -1,0 +1,121 @@
+// Compiles with the user's own command, and reads Surefire's configuration from Maven's debug log.
+// That is the configuration in effect, after parents, profiles and properties.
+import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+import { CannotList } from '../runner.js';
+import type { Workbench } from '../runner.js';
+import { requireSuccess } from '../toolchain.js';
+import { defines, wordsWith } from './command.js';
+import type { Command } from './command.js';
+
+/** Of Surefire's goal, in one module. */
+export type Execution = {
+  readonly id: string;
+  readonly module: string;
+  readonly testClassesDirectory: string;
+  readonly testSourceDirectory: string;
+  readonly reportsDirectory: string;
+  /** The value of -Dtest. */
+  readonly test: readonly string[];
+  readonly includes: readonly string[];
+  readonly excludes: readonly string[];
+  /** Tags, categories or engines select among the tests. */
+  readonly hasGroups: boolean;
+};
+
+export type Build = {
+  readonly executions: readonly Execution[];
+  readonly hasModules: boolean;
+  /** Unique also among searches in the same project. */
+  nextRunName(): string;
+};
+
+const unsupported = [
+  'includesFile',
+  'excludesFile',
+  'suiteXmlFiles',
+  'dependenciesToScan',
+  'disableXmlReport',
+];
+const groups = ['groups', 'excludedGroups', 'includeJUnit5Engines', 'excludeJUnit5Engines'];
+const heading =
+  /^\[INFO\] --- (?:maven-)?surefire(?:-plugin)?:((\d+)\.(\d+)\S*):test \((.+)\) @ (\S+) ---/;
+
+export async function build(command: Command, bench: Workbench): Promise<Build> {
+  const directory = mkdtempSync(join(bench.scratch, 'corral-'));
+  const name = basename(directory);
+  const stdoutFile = join(directory, 'log');
+  // Not `skipTests`, which many POMs set themselves.
+  const properties = { 'maven.test.skip.exec': 'true', 'surefire.reportNameSuffix': name };
+  const words = [...wordsWith(command, properties), '-X', ...command.phases];
+  const exit = await bench.compile({ words, stdoutFile });
+  const log = existsSync(stdoutFile)
+    ? stripVTControlCharacters(readFileSync(stdoutFile, 'utf8'))
+    : '';
+  const errors = log.match(/^\[ERROR\] .*\S/gm) ?? [];
+  requireSuccess(command.program, { ...exit, lines: [...errors, ...exit.lines] });
+
+  const sections = log.split(/^(?=\[INFO\] --- )/m).filter((section) => heading.test(section));
+  if (sections.length === 0) throw new CannotList("Maven's log shows no execution of Surefire");
+  const hasModules = log.includes('[INFO] Reactor Build Order:');
+  let runs = 0;
+  return {
+    executions: sections.flatMap(
+      (section) => executionIn(section, command, name, hasModules) ?? [],
+    ),
+    hasModules,
+    nextRunName: () => `${name}-${++runs}`,
+  };
+}
+
+function executionIn(
+  section: string,
+  command: Command,
+  suffix: string,
+  hasModules: boolean,
+): Execution | undefined {
+  const [, version = '', major, minor, id = '', module = ''] = heading.exec(section) ?? [];
+  const values = new Map(
+    [...section.matchAll(/^\[DEBUG\] +\([sf]\) (\w+) = (.*)/gm)].map(([, name, value]) => [
+      name,
+      value,
+    ]),
+  );
+  const text = (name: string): string => values.get(name) ?? '';
+  const isSet = (name: string): boolean => !['', '[]', 'false'].includes(text(name));
+  const list = (name: string): string[] =>
+    text(name)
+      .replace(/^\[(.*)\]$/, '$1')
+      .split(',')
+      .map((entry) => entry.trim())
+      .filter(Boolean);
+  const refuse = (reason: string): never => {
+    throw new CannotList(`in ${module}, ${reason}`);
+  };
+
+  if (!isSet('testClassesDirectory')) refuse("Maven's log does not show Surefire's configuration");
+  if (isSet('skip') || isSet('skipTests') || !existsSync(text('testClassesDirectory')))
+    return undefined;
+  if (Number(major) === 2 && Number(minor) < 19) {
+    refuse(`Surefire ${version} cannot select every test: use 2.19 or later`);
+  }
+  const setting = unsupported.find(isSet);
+  if (setting !== undefined) refuse(`Surefire is configured with ${setting}`);
+  if (text('reportNameSuffix') !== suffix) refuse('the POM sets reportNameSuffix for Surefire');
+  if (isSet('test') && !defines(command, 'test')) refuse('the POM sets test for Surefire');
+  if (hasModules && /:test-jar:tests:/.test(text('projectArtifactMap'))) {
+    refuse('the tests depend on a test-jar, which Maven finds only after compiling');
+  }
+  return {
+    id,
+    module,
+    testClassesDirectory: text('testClassesDirectory'),
+    testSourceDirectory: text('testSourceDirectory'),
+    reportsDirectory: text('reportsDirectory'),
+    test: list('test'),
+    includes: list('includes'),
+    excludes: list('excludes'),
+    hasGroups: groups.some(isSet),
+  };
+}

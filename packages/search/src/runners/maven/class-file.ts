@@ -1,0 +1,91 @@
+// The parts of a Java class file that show its tests (The Java Virtual Machine Specification, chapter 4).
+import { CannotList } from '../runner.js';
+
+export type Member = { readonly name: string; readonly annotations: readonly string[] };
+
+export type ClassFile = Member & {
+  /** An interface is abstract, too. */
+  readonly isAbstract: boolean;
+  /** The superclass and the interfaces. */
+  readonly parents: readonly string[];
+  readonly methods: readonly Member[];
+};
+
+const abstractFlag = 0x400;
+const utf8Tag = 1;
+const classTag = 7;
+/** The bytes of the other constants, by tag. Those of 8 bytes take two places in the pool. */
+const constantSizes: Readonly<Record<number, number>> = {
+  3: 4,
+  4: 4,
+  5: 8,
+  6: 8,
+  8: 2,
+  9: 4,
+  10: 4,
+  11: 4,
+  12: 4,
+  15: 3,
+  16: 2,
+  17: 4,
+  18: 4,
+  19: 2,
+  20: 2,
+};
+
+export function parseClassFile(bytes: Buffer): ClassFile {
+  let at = 8;
+  const take = (size: number): Buffer => bytes.subarray(at, (at += size));
+  const u2 = (): number => take(2).readUInt16BE();
+  const repeat = <T>(read: () => T): T[] => Array.from({ length: u2() }, read);
+
+  const texts = new Map<number, string>();
+  const classes = new Map<number, number>();
+  for (let index = 1, count = u2(); index < count; index += 1) {
+    const tag = take(1).readUInt8();
+    const size = constantSizes[tag];
+    if (tag === utf8Tag) texts.set(index, take(u2()).toString());
+    else if (tag === classTag) classes.set(index, u2());
+    else if (size === undefined)
+      throw new CannotList(`a class file has the unknown constant ${tag}`);
+    else index += take(size).length === 8 ? 1 : 0;
+  }
+  const text = (index = u2()): string => texts.get(index) ?? '';
+  const className = (): string => text(classes.get(u2()) ?? 0).replaceAll('/', '.');
+
+  function skipValue(): void {
+    const tag = take(1).toString();
+    if (tag === '@') annotation();
+    else if (tag === '[') repeat(skipValue);
+    else take(tag === 'e' ? 4 : 2);
+  }
+  function annotation(): string {
+    const type = text().slice(1, -1).replaceAll('/', '.');
+    repeat(() => {
+      u2();
+      skipValue();
+    });
+    return type;
+  }
+  function annotationsInAttributes(): string[] {
+    return repeat(() => {
+      const name = text();
+      const size = take(4).readUInt32BE();
+      if (name === 'RuntimeVisibleAnnotations') return repeat(annotation);
+      take(size);
+      return [];
+    }).flat();
+  }
+  function member(): Member {
+    const [, name] = [u2(), text(), u2()];
+    return { name, annotations: annotationsInAttributes() };
+  }
+
+  const isAbstract = (u2() & abstractFlag) !== 0;
+  const name = className();
+  const parents = [className(), ...repeat(className)];
+  // The fields.
+  repeat(member);
+  const methods = repeat(member);
+  return { name, isAbstract, parents, methods, annotations: annotationsInAttributes() };
+}

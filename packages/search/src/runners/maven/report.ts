@@ -1,0 +1,92 @@
+// Surefire's XML reports.
+import { readFileSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+
+export type Problem = {
+  readonly isAssertion: boolean;
+  readonly type: string;
+  readonly trace: string;
+};
+
+export type Case = {
+  readonly className: string;
+  /** Undefined for what Surefire reports of the class itself, such as a failure of @BeforeAll. */
+  readonly method: string | undefined;
+  readonly isSkipped: boolean;
+  readonly isRetried: boolean;
+  readonly problem: Problem | undefined;
+};
+
+const entities: Readonly<Record<string, string>> = {
+  lt: '<',
+  gt: '>',
+  amp: '&',
+  quot: '"',
+  apos: "'",
+};
+
+/** Reads the reports of one run, and removes its files from the user's project. */
+export function takeReports(directory: string, runName: string): Case[] {
+  try {
+    const isOfRun = (file: string): boolean =>
+      file.replace(/(?:-output)?\.\w+$/, '').endsWith(`-${runName}`);
+    return readdirSync(directory)
+      .filter(isOfRun)
+      .sort()
+      .flatMap((file) => {
+        const xml = file.endsWith('.xml') ? readFileSync(join(directory, file), 'utf8') : '';
+        rmSync(join(directory, file), { force: true });
+        return casesIn(xml.replaceAll(`(${runName})`, ''));
+      });
+  } catch {
+    // Maven ended before it wrote a report.
+    return [];
+  }
+}
+
+function casesIn(xml: string): Case[] {
+  // From here on, every `<` begins a tag.
+  const plain = xml.replace(/<!\[CDATA\[([^]*?)\]\]>/g, (_, text: string) =>
+    text.replaceAll('&', '&amp;').replaceAll('<', '&lt;'),
+  );
+  return elements(plain, 'testcase').map(({ attribute, content }) => {
+    const [problem] = elements(content, 'failure|error');
+    const className = attribute('classname');
+    // Parameters follow the name in one of several kinds of brackets.
+    const method = /^[\p{L}\p{N}_$]+(?=$|[[({])/u.exec(attribute('name'))?.[0];
+    return {
+      className,
+      method: method === className ? undefined : method,
+      isSkipped: content.includes('<skipped'),
+      isRetried: /<(?:flaky|rerun)(?:Failure|Error)\b/.test(content),
+      problem: problem && {
+        isAssertion: problem.name === 'failure',
+        type: problem.attribute('type'),
+        trace: decoded(problem.content) || problem.attribute('message'),
+      },
+    };
+  });
+}
+
+type Element = {
+  readonly name: string;
+  readonly content: string;
+  attribute(this: void, name: string): string;
+};
+
+function elements(xml: string, names: string): Element[] {
+  const pattern = new RegExp(
+    `<(${names})((?:\\s+[\\w:-]+="[^"]*")*)\\s*(?:/>|>([^]*?)</\\1>)`,
+    'g',
+  );
+  return [...xml.matchAll(pattern)].map(([, name = '', attributes = '', content = '']) => ({
+    name,
+    content,
+    attribute: (key) => decoded(new RegExp(`\\s${key}="([^"]*)"`).exec(attributes)?.[1] ?? ''),
+  }));
+}
+
+const decoded = (text: string): string =>
+  text.replace(/&(?:#(\d+|x[\da-fA-F]+)|(\w+));/g, (whole, code?: string, name?: string) =>
+    code === undefined ? (entities[name ?? ''] ?? whole) : String.fromCodePoint(Number(`0${code}`)),
+  );
