@@ -21,7 +21,7 @@ describe('jest', () => {
           it('is taken', () => ${note('second')});
           it('is taken (.*) "twice" ü', () => ${note('third')});
           it('is free', () => {});
-          it.todo('is taken later');
+          xit('is taken later', () => {});
         });
         describe('lease', () => {
           beforeAll(() => ${note('before lease')});
@@ -49,6 +49,18 @@ describe('jest', () => {
     expect(notesOf(bench)).toEqual(['loaded b', 'set-up', 'second']);
   });
 
+  it("leaves no trace in jest's own report of a failure", async () => {
+    const bench = projectWith({
+      'jest.config.json': config(),
+      'a.test.js': `it('throws', () => { throw new Error('put'); });`,
+    });
+
+    const { exit } = await runAlone((await jest.list(command, bench))[0]!, bench);
+
+    const frames = exit.lines.filter((line) => /^\s+at /.test(line));
+    expect(frames).toEqual([expect.stringContaining('a.test.js:1:')]);
+  });
+
   it('tells how a test failed', async () => {
     const bench = projectWith({
       'jest.config.json': config(),
@@ -60,12 +72,13 @@ describe('jest', () => {
         it('exits', () => process.exit(3));
         describe('a', () => { beforeAll(() => { throw new Error('early'); }); it('set-up', () => {}); });
         describe('b', () => { afterAll(() => { throw new Error('late'); }); it('clean-up', () => {}); });`,
-      'b.test.js': `jest.retryTimes(1); let tries = 0; it('retries', () => expect(++tries).toBe(2));`,
+      'b.test.js': `jest.retryTimes(1); let tries = 0; it('retries', () => expect(++tries).toBe(2));
+        it('counts', () => { expect.assertions(1); });`,
       'broken.test.js': `\nthrow new Error('broken');`,
     });
     const file = 'a.test.js';
 
-    expect(await resultsOf(jest, [...command, '--bail', '1', '-i'], bench)).toMatchObject({
+    expect(await resultsOf(jest, [...command, '--bail', '-i'], bench)).toMatchObject({
       asserts: { failure: { kind: 'assertion', file, line: 2 } },
       throws: {
         failure: { kind: 'error', message: 'put\ncaused by: all\ncaused by: refused', line: 3 },
@@ -75,6 +88,7 @@ describe('jest', () => {
       exits: { status: 'failed', failure: { kind: 'crash' } },
       'set-up': { failure: { message: 'early', line: 7, phase: 'set-up' } },
       'clean-up': { status: 'failed', failure: { message: 'late', line: 8, phase: 'clean-up' } },
+      counts: { isRetried: true, failure: { kind: 'assertion', line: 2 } },
       retries: { status: 'passed', isRetried: true },
       'broken.test.js': { failure: { message: 'broken', line: 2 } },
     });

@@ -77,6 +77,10 @@ describe('vitest', () => {
     expect(exit.lines.join('\n')).toMatch(/Tests +1 failed \(1\)/);
   });
 
+  it('says why there is nothing to list', async () => {
+    await expect(vitest.list(command, projectWith({}))).rejects.toThrow('No test files found');
+  });
+
   it('tells how a test failed', async () => {
     const bench = projectWith({
       'vitest.config.mjs': config({}),

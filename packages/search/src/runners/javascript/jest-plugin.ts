@@ -51,14 +51,16 @@ function follower(file, project) {
     }
     if (event.name !== 'run_finish') return;
     // Some have no event, such as those of expect.assertions and of snapshots.
-    for (const error of [...target.errors, ...state.unhandledErrors]) failures.push([[error].flat()[0], 'error']);
+    for (const error of target.errors) failures.push([[error].flat()[0], 'assertion']);
+    for (const error of state.unhandledErrors) failures.push([error, 'crash']);
     for (const failure of failures) emitJestFailure(...failure);
     emit(target.status === 'done' ? 'passed' : 'skipped');
     emit('ended');
   };
 }
 
-module.exports = async (globalConfig, config, environment, runtime, file, ...more) => {
+// Not async, which would add its frame to the stacks in jest's output.
+module.exports = (globalConfig, config, environment, runtime, file, ...more) => {
   const project = config.displayName ? config.displayName.name : undefined;
   const own = environment.handleTestEvent;
   const follow = follower(file, project);
@@ -67,13 +69,11 @@ module.exports = async (globalConfig, config, environment, runtime, file, ...mor
     follow(event, state);
     return handled;
   };
-  try {
-    return await (circus.default || circus)(globalConfig, config, environment, runtime, file, ...more);
-  } catch (error) {
+  return (circus.default || circus)(globalConfig, config, environment, runtime, file, ...more).catch((error) => {
     if (!selected) emit('test', { file, titles: [], project });
     else if (project === selected.project) emitFailure(error, 'error', 'set-up');
     throw error;
-  }
+  });
 };
 `;
 

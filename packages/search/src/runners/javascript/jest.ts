@@ -36,27 +36,23 @@ export const jest: Runner = {
     const args = withFlags(withoutFlags(own, [], ['--testRunner']), [`--testRunner=${plugin}`]);
 
     // A broken file must not end the listing.
-    const ofListing = withFlags(withoutBail(args), ['--bail=0']);
+    const ofListing = withFlags(withoutFlags(args, ['--bail', '-b']), ['--bail=0']);
     const { events, exit } = await runListing([...start, ...ofListing], bench);
     if (events.length === 0 && exit.code !== 0) throw listingFailed('jest', exit);
+
+    const listed = byFile(listedIn(events));
+    const files = major < 29 ? [...new Set(listed.map(({ file }) => file))] : [];
+    if (files.some((file) => /\b(it|test)\.concurrent\b/.test(readFileSync(file, 'utf8')))) {
+      throw new CannotList(`jest ${major} starts concurrent tests even if they are not selected`);
+    }
 
     const filter = writePlugin(bench, 'jest-filter', jestFilter(major));
     const ofRun = withFlags(withoutFlags(args, [], ['--shard', '--filter']), [
       `--filter=${filter}`,
     ]);
-    return testsOf(byFile(listedIn(events)), bench, { words: () => [...start, ...ofRun] });
+    return testsOf(listed, bench, { words: () => [...start, ...ofRun] });
   },
 };
-
-/** Its number is optional. */
-function withoutBail(args: readonly string[]): readonly string[] {
-  const isNumber = (word: string, at: number): boolean =>
-    /^\d+$/.test(word) && /^(-b|--bail)$/.test(args[at - 1] ?? '');
-  return withoutFlags(
-    args.filter((word, at) => !isNumber(word, at)),
-    ['--bail', '-b'],
-  );
-}
 
 type ShownConfig = { version: string; configs: { testRunner: string }[] };
 

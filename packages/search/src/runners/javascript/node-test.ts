@@ -25,6 +25,8 @@ export const nodeTest: Runner = {
 
     const { events, exit } = await runListing([node, ...flags.flat(), ...rest], bench);
     const runner = events.findLast((event) => event.type === 'runner');
+    if (runner === undefined && exit.code === 0)
+      throw new CannotList('node --test found no test files');
     if (runner === undefined) throw listingFailed('node --test', exit);
     if (runner.modes?.includes('unknown') === true) {
       throw new CannotList(`the test runner of Node ${runner.major} is not supported`);

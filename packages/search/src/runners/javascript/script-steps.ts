@@ -31,7 +31,7 @@ export type IsRunner = (words: readonly string[], cwd: string) => boolean;
 
 const assignment = /^[A-Za-z_]\w*=/;
 
-/** Throws CannotList only where a runner is involved: any other step is left to the shell. */
+/** Throws CannotList only where a runner is involved. Other steps are left to the shell. */
 export function stepsOf(words: readonly string[], context: Context, isRunner: IsRunner): Step[] {
   const plain = words.map(unquote);
   const [first = '', ...rest] = words;

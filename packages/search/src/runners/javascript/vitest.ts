@@ -31,7 +31,10 @@ export const vitest: Runner = {
       [...fixed, `--reporter=${reporter}`],
     );
 
-    const { events, exit } = await runListing([...start, ...args], bench);
+    const { events, exit } = await runListing(
+      [...start, ...withFlags(args, ['--reporter=default'])],
+      bench,
+    );
     const {
       major = 0,
       modes = [],
