@@ -61,7 +61,15 @@ export function checkRoom(plan: ClusterPlan, role: Role): void {
   if (why === undefined) return;
   const other = largerThan(preset, more);
   const { central, workers } = architectures[other];
-  const second = { ...spec, name: 'OTHER-NAME', cloudConfigs: {}, preset: other, central, workers };
+  const second = {
+    ...spec,
+    name: 'OTHER-NAME',
+    ports: undefined,
+    cloudConfigs: {},
+    preset: other,
+    central,
+    workers,
+  };
   throw new ClusterError('E_CONFIG', `"${plan.name}" cannot have one more ${role} node: ${why}`, {
     remedies: [`${upCommand(second)}  # boots a second cluster`],
   });

@@ -226,7 +226,7 @@ export function existsError(spec: ClusterSpec, plan: ClusterPlan, running: boole
           ? ([`corral reset${nameFlag(name)}  # makes it as new`] as const)
           : ([`corral start ${name}  # starts it as it is`] as const)),
       `${upCommand(spec, '--recreate')}  # loses its data`,
-      `${upCommand({ ...spec, name: 'OTHER-NAME' })}  # boots a second one`,
+      `${upCommand({ ...spec, name: 'OTHER-NAME', ports: undefined })}  # boots a second one`,
     ],
   });
 }

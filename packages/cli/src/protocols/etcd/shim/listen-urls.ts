@@ -7,6 +7,11 @@ import type { Changes, Settings } from './settings.js';
 export const defaultClientUrl = 'http://localhost:2379';
 const wildcards = ['0.0.0.0', '[::]'];
 
+export function clientPortsOf(settings: Settings): readonly number[] {
+  const urls = settings.get('listen-client-urls') ?? defaultClientUrl;
+  return urls.split(',').map((url) => Number(parsed(url)?.port));
+}
+
 /**
  * Corral's nodes have etcd's usual ports at addresses of their own, so nobody can bind those on all addresses. Such
  * URLs move to 127.0.0.1.

@@ -18,7 +18,12 @@ import type { Environment } from '../../../context/proxies.js';
 import { withUsersPath } from '../../../context/users-path.js';
 import { hasAddress } from '../../../options/env-templates.js';
 import type { EnvTemplate } from '../../../options/env-templates.js';
-import { defaultClientUrl, proxyAddressesOf, wildcardsMoved } from './listen-urls.js';
+import {
+  clientPortsOf,
+  defaultClientUrl,
+  proxyAddressesOf,
+  wildcardsMoved,
+} from './listen-urls.js';
 import { answerText, writeScripts } from './scripts.js';
 import type { Answer, Question } from './scripts.js';
 import { ServerProcess } from './server-process.js';
@@ -130,6 +135,7 @@ export class EtcdShim {
     } catch (error) {
       return { ...plain, notes: this.#unproxied(error) };
     }
+    for (const port of clientPortsOf(settings)) this.#options.proxy?.yieldPort(port);
     const moved = await wildcardsMoved(settings);
     const notes = Object.entries(moved).map(
       ([name, urls]) => `--${name} is ${urls}, since the port is in use at another address`,
@@ -158,7 +164,6 @@ export class EtcdShim {
     const asked = moved['listen-client-urls'] ?? settings.get('listen-client-urls');
     const addresses = proxyAddressesOf(asked ?? defaultClientUrl);
     const port = await freePort();
-    for (const address of addresses) proxy.yieldPort(address.port);
     // As with etcd, connections are accepted early and wait until the server is there.
     const listener = await Listener.open(addresses);
     void server.ended.then(() => listener.close());
