@@ -74,7 +74,7 @@ describe('corral run', () => {
     const { code, stderr } = await corral(...small, '--fault', 'kill n1 @1h', '--', 'true');
 
     expect(stderr).toMatch(
-      /^E_FAULT_LATE \(11\) {2}the command passed, but ended after \d\.\d s, before/,
+      /^corral: no request reached the cluster\.\n(?: .*\n)+E_FAULT_LATE \(11\) {2}the command passed, but ended after \d\.\d s, before/,
     );
     expect(stderr).toMatch(/fix +corral run --central 1 --fault 'kill n1' -- true {2}#/);
     expect(code).toBe(11);
@@ -93,7 +93,9 @@ describe('corral run', () => {
     const faults = ['--fault', 'pause n1 --for 10ms @0s', '--fault', 'kill n1 @1h'];
     const { code, stderr } = await corral(...small, ...faults, '--', 'sleep', '1');
 
-    expect(stderr).toBe('corral: the command ended before the fault came: kill n1\n');
+    expect(stderr).toMatch(
+      /^corral: the command ended before the fault came: kill n1\ncorral: no request reached/,
+    );
     expect(code).toBe(0);
   });
 
