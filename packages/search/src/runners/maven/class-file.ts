@@ -1,4 +1,6 @@
 // The parts of a Java class file that show its tests (The Java Virtual Machine Specification, chapter 4).
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { CannotList } from '../runner.js';
 
 export type Member = { readonly name: string; readonly annotations: readonly string[] };
@@ -10,6 +12,9 @@ export type ClassFile = Member & {
   readonly parents: readonly string[];
   readonly methods: readonly Member[];
 };
+
+/** By name. */
+export type Classes = ReadonlyMap<string, ClassFile>;
 
 const abstractFlag = 0x400;
 const utf8Tag = 1;
@@ -33,7 +38,17 @@ const constantSizes: Readonly<Record<number, number>> = {
   20: 2,
 };
 
-export function parseClassFile(bytes: Buffer): ClassFile {
+export function classesIn(directory: string): Classes {
+  return new Map(
+    readdirSync(directory, { recursive: true, encoding: 'utf8' })
+      .filter((file) => file.endsWith('.class'))
+      .sort()
+      .map((file) => parseClassFile(readFileSync(join(directory, file))))
+      .map((one) => [one.name, one]),
+  );
+}
+
+function parseClassFile(bytes: Buffer): ClassFile {
   let at = 8;
   const take = (size: number): Buffer => bytes.subarray(at, (at += size));
   const u2 = (): number => take(2).readUInt16BE();

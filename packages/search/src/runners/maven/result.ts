@@ -4,19 +4,25 @@ import { join } from 'node:path';
 import type { Exit, TestFailure, TestResult } from '../runner.js';
 import { placeAt } from '../toolchain.js';
 import type { Place } from '../toolchain.js';
+import type { Classes } from './class-file.js';
 import type { Case, Problem } from './report.js';
 
 export type Source = {
   readonly className: string;
-  readonly testClassesDirectory: string;
+  readonly classes: Classes;
   readonly testSourceDirectory: string;
   readonly cwd: string;
 };
 
-const frame = /^\s+at (?:\S*\/)?(\S+)\.[^.(]+\(([^:)]+):(\d+)\)/;
+type Frame = {
+  readonly className: string;
+  readonly method: string;
+  readonly file: string;
+  readonly line: number;
+};
+
+const frame = /^\s+at (?:\S*\/)?(\S+)\.([^.(]+)\(([^:)]+):(\d+)\)/;
 const noMessage = /^\s+(?:at \S.*\(.*\)|\.\.\. \d+ (?:more|trimmed))|^\s*$/;
-const setUp = /RunBefores\.invokeMethod|interceptBefore(?:Each|All)Method/;
-const cleanUp = /RunAfters\.invokeMethod|interceptAfter(?:Each|All)Method/;
 
 export function resultOf(cases: readonly Case[], exit: Exit, source: Source): TestResult {
   const retried = cases.some(({ isRetried }) => isRetried) ? { isRetried: true } : {};
@@ -51,9 +57,7 @@ function failureOf({ isAssertion, type, trace }: Problem, source: Source): TestF
     type === 'org.junit.runners.model.TestTimedOutException' ||
     /^java\.util\.concurrent\.TimeoutException: \S+\(.*\) timed out after \d/.test(message);
   const kind = isAssertion ? 'assertion' : 'error';
-  // A failure of the clean-up may follow that of the test, as a suppressed exception.
-  const [own = ''] = trace.split(/^\s+Suppressed: /m);
-  const phase = (setUp.test(own) && 'set-up') || (cleanUp.test(own) && 'clean-up');
+  const phase = phaseIn(lines, source);
   return {
     kind: isTimeout ? 'timeout' : kind,
     message,
@@ -62,20 +66,36 @@ function failureOf({ isAssertion, type, trace }: Problem, source: Source): TestF
   };
 }
 
+/** By the method that JUnit called. The frames of JUnit itself do not tell: newer versions remove them. */
+function phaseIn(lines: readonly string[], source: Source): TestFailure['phase'] {
+  const end = lines.findIndex((line) => /^\s*(?:Caused by|Suppressed): /.test(line));
+  const called = framesIn(lines.slice(0, end === -1 ? undefined : end), source).at(-1);
+  const annotations = (source.classes.get(called?.className ?? '')?.methods ?? [])
+    .filter(({ name }) => name === called?.method)
+    .flatMap((method) => method.annotations);
+  if (annotations.some((name) => /\.Before(?:Each|All|Class)?$/.test(name))) return 'set-up';
+  return annotations.some((name) => /\.After(?:Each|All|Class)?$/.test(name))
+    ? 'clean-up'
+    : undefined;
+}
+
 /** The innermost frame in the test's own file, or else in another class of the tests, such as its parent. */
 function placeIn(lines: readonly string[], source: Source): Place {
-  const frames = lines.flatMap((text) => {
-    const [, className, file = '', line] = frame.exec(text) ?? [];
-    return className === undefined
-      ? []
-      : [{ path: className.replaceAll('.', '/'), file, line: Number(line) }];
-  });
-  const outermost = (name: string): string => name.replaceAll('.', '/').replace(/\$.*/, '');
+  const frames = framesIn(lines, source);
+  const outermost = (name: string): string => name.replace(/\$.*/, '');
   const found =
-    frames.find(({ path }) => outermost(path) === outermost(source.className)) ??
-    frames.find(({ path }) => existsSync(join(source.testClassesDirectory, `${path}.class`)));
+    frames.find(({ className }) => outermost(className) === outermost(source.className)) ??
+    frames[0];
   if (found === undefined) return {};
-  const inPackage = join(found.path, '..', found.file);
+  const inPackage = join(...found.className.split('.').slice(0, -1), found.file);
   const file = join(source.testSourceDirectory, inPackage);
   return placeAt(existsSync(file) ? file : inPackage, found.line, source.cwd);
+}
+
+/** Those in the classes of the tests. */
+function framesIn(lines: readonly string[], { classes }: Source): Frame[] {
+  return lines.flatMap((text) => {
+    const [, className = '', method = '', file = '', line] = frame.exec(text) ?? [];
+    return classes.has(className) ? [{ className, method, file, line: Number(line) }] : [];
+  });
 }

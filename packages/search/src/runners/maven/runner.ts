@@ -3,6 +3,7 @@ import { CannotList } from '../runner.js';
 import type { Runner, Test, Workbench } from '../runner.js';
 import { build } from './build.js';
 import type { Build, Execution } from './build.js';
+import { classesIn } from './class-file.js';
 import { parseCommand, wordsForOne } from './command.js';
 import type { Command } from './command.js';
 import { takeReports } from './report.js';
@@ -30,7 +31,8 @@ export const mavenRunner: Runner = {
 };
 
 function testsOf(execution: Execution, built: Build, command: Command, bench: Workbench): Test[] {
-  // Maven's own JVM lives for seconds, and spends half of them in the optimizing compiler.
+  const classes = classesIn(execution.testClassesDirectory);
+  // Maven's own JVM lives for seconds, too short for the optimizing compiler to pay off.
   const env = { MAVEN_OPTS: `-XX:TieredStopAtLevel=1 ${bench.env['MAVEN_OPTS'] ?? ''}`.trim() };
 
   const testOf = (className: string, method: string | undefined, selector: string): Test => ({
@@ -42,7 +44,12 @@ function testsOf(execution: Execution, built: Build, command: Command, bench: Wo
         invocation: { words: wordsForOne(command, built, execution, { selector, runName }), env },
         read(exit) {
           const cases = takeReports(execution.reportsDirectory, runName);
-          const result = resultOf(cases, exit, { ...execution, className, cwd: bench.cwd });
+          const result = resultOf(cases, exit, {
+            ...execution,
+            className,
+            classes,
+            cwd: bench.cwd,
+          });
           if (method !== undefined) return result;
           const ran = cases.filter((one) => one.className === className && !one.isSkipped);
           const methods = new Set(ran.flatMap((one) => one.method ?? []));
@@ -56,7 +63,7 @@ function testsOf(execution: Execution, built: Build, command: Command, bench: Wo
   const methodTest = (className: string, method: string): Test =>
     testOf(className, method, `${className}#${method}+${method}[*]`);
 
-  return testClassesOf(execution).flatMap(({ name, methods, selector }) =>
+  return testClassesOf(execution, classes).flatMap(({ name, methods, selector }) =>
     methods === undefined
       ? [testOf(name, undefined, selector)]
       : methods.map((method) => methodTest(name, method)),

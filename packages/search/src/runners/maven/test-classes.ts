@@ -1,9 +1,6 @@
 // The test classes that Surefire would run, and their test methods, from the compiled classes alone.
-import { readFileSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Execution } from './build.js';
-import { parseClassFile } from './class-file.js';
-import type { ClassFile, Member } from './class-file.js';
+import type { ClassFile, Classes, Member } from './class-file.js';
 import { selectionOf } from './patterns.js';
 
 export type TestClass = {
@@ -20,15 +17,7 @@ const nested = 'org.junit.jupiter.api.Nested';
 /** Any other annotation may mark a test, and any other parent may have some. */
 const isKnown = /^(?:java|kotlin|org\.junit(?!\.runner\.RunWith|\.platform\.suite))\./;
 
-export function testClassesOf(execution: Execution): TestClass[] {
-  const directory = execution.testClassesDirectory;
-  const classes = new Map(
-    readdirSync(directory, { recursive: true, encoding: 'utf8' })
-      .filter((file) => file.endsWith('.class'))
-      .sort()
-      .map((file) => parseClassFile(readFileSync(join(directory, file))))
-      .map((one) => [one.name, one]),
-  );
+export function testClassesOf(execution: Execution, classes: Classes): TestClass[] {
   return [...classes.values()].flatMap((one) => {
     const enclosing = withEnclosing(one, classes);
     const outermost = enclosing.at(-1) ?? one;
@@ -46,15 +35,12 @@ const isDisabled = ({ annotations }: Member): boolean =>
   annotations.some((name) => disables.test(name));
 
 /** A @Nested class runs as a part of the class around it. */
-function withEnclosing(one: ClassFile, classes: ReadonlyMap<string, ClassFile>): ClassFile[] {
+function withEnclosing(one: ClassFile, classes: Classes): ClassFile[] {
   const outer = one.annotations.includes(nested) && classes.get(one.name.replace(/\$[^$]*$/, ''));
   return outer && outer !== one ? [one, ...withEnclosing(outer, classes)] : [one];
 }
 
-function testMethodsOf(
-  one: ClassFile,
-  classes: ReadonlyMap<string, ClassFile>,
-): { methods: string[]; areAll: boolean } {
+function testMethodsOf(one: ClassFile, classes: Classes): { methods: string[]; areAll: boolean } {
   const lineage = new Set([one]);
   for (const { parents } of lineage) {
     for (const parent of parents.flatMap((name) => classes.get(name) ?? [])) lineage.add(parent);
