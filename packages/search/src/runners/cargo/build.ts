@@ -48,7 +48,9 @@ export async function buildBinaries(command: Command, bench: Workbench): Promise
     `--config=target."cfg(all())".runner=${JSON.stringify(['/bin/sh', '-c', recordStart])}`,
     ...command.options,
     // A runner of the user's would win over ours. It must not run the tests here.
-    ...['--', '--list', ...command.forHarness],
+    '--',
+    '--list',
+    ...command.forHarness,
   ];
   const exit = await bench.compile({
     words: ['/bin/sh', '-c', recordEnvironment, 'sh', ...cargo],

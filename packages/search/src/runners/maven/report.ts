@@ -71,7 +71,7 @@ function casesIn(xml: string): Case[] {
 type Element = {
   readonly name: string;
   readonly content: string;
-  attribute(this: void, name: string): string;
+  readonly attribute: (name: string) => string;
 };
 
 function elements(xml: string, names: string): Element[] {
