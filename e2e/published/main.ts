@@ -40,7 +40,7 @@ function readChoice(): Choice | 'help' {
   const wanted = positionals.map((word) => oneOf('PROGRAM', word, names));
   return {
     programs: published.filter(({ name }) => wanted.length === 0 || wanted.includes(name)),
-    flags: ['--time', '30m', ...store],
+    flags: ['--strict', '--time', '30m', ...store],
   };
 }
 

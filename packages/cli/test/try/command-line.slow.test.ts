@@ -30,7 +30,7 @@ it('has survived nothing where it had no time to try', async () => {
     environment,
   });
 
-  expect(stdout).toMatch(/^No failure was tried\n\n- no time for \d failures/);
+  expect(stdout).toMatch(/^No fault was tried: the time was over before the first run/);
   expect(code).toBe(6);
 });
 
@@ -42,7 +42,7 @@ it('has survived nothing where the program no longer sends the request that is t
     environment,
   });
 
-  expect(stdout).toMatch(/^Your program did not send the request, so nothing was tried\n/);
+  expect(stdout).toMatch(/^Your application did not send the request, so nothing was tried\n/);
   expect(code).toBe(6);
 });
 
@@ -89,7 +89,7 @@ it('gives each run a cluster as after a boot, also when the tests turn on passwo
     environment,
   });
 
-  expect(stdout).toMatch(/^1 of 1 failure breaks your program\n/);
-  expect(stdout).toContain('Failed 3 of 3 times with this failure, 0 of 4 without it.');
+  expect(stdout).toMatch(/^1 finding, from 1 of 1 fault\n/);
+  expect(stdout).toContain('Failed 3 of 3 times with this fault, 0 of 4 without it.');
   expect(code).toBe(9);
 });

@@ -79,5 +79,5 @@ export function named(id: string, tests: readonly Test[]): readonly [Test] {
 }
 
 function isBelow(id: string, test: Test): boolean {
-  return id.startsWith(`${test.id}/`);
+  return id.startsWith(`${test.id}/`) || id.startsWith(`${test.id}#`);
 }

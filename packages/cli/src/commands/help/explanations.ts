@@ -20,7 +20,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
       'read the log lines below the message',
       'corral up --keep-on-failure; corral logs NODE  # shows a boot that failed',
       'corral status  # shows what is there now',
-      'make your program take its addresses from ETCD_ENDPOINTS, where corral try saw no request',
+      'give corral try --port or --env, where no request of your tests reached its cluster',
     ],
   },
   E_USAGE: {

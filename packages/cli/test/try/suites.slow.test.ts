@@ -1,0 +1,149 @@
+// `corral try` on suites that were not written for it, through their real runners.
+import { spawnSync } from 'node:child_process';
+import { cpSync, existsSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { tellNotTested } from '@corral/kit/testing';
+import { freePort } from '@corral/witness';
+import { afterAll, expect, it } from 'vitest';
+import { inProcess, newHome } from '../run.js';
+
+const home = newHome(afterAll);
+const corral = join(import.meta.dirname, '../../bin/corral');
+const PATH = `${dirname(corral)}:${process.env['PATH'] ?? ''}`;
+
+type Run = { readonly id: string; readonly test: string };
+type Report = {
+  readonly verdict: string;
+  readonly findings: readonly (Run & { readonly again: string })[];
+  readonly toReview: readonly Run[];
+  readonly passedUp: readonly Run[];
+  readonly survived: readonly Run[];
+  readonly coverage: { readonly setAside: readonly { test: string; reason: string }[] };
+};
+
+function shop(): string {
+  const directory = mkdtempSync(join(home, 'shop-'));
+  cpSync(join(import.meta.dirname, 'shop'), directory, { recursive: true });
+  writeFileSync(join(directory, 'package.json'), '{"scripts":{"test":"node --test suite.mjs"}}');
+  return directory;
+}
+
+it('finds the bug of a library, and nothing in the errors that it passes up', async () => {
+  const [folder, port] = [shop(), String(await freePort())];
+  const environment = { PATH, SHOP_PORT: port };
+  const words = ['try', '--port', port, '-o', 'json', '--', 'npm', 'test'];
+
+  const { code, stdout, stderr } = await inProcess(words, { home, folder, environment });
+
+  expect(code, stderr).toBe(9);
+  const { findings, toReview, passedUp, survived, coverage } = JSON.parse(stdout) as Report;
+  expect(findings).toMatchObject([
+    {
+      id: 'Txn: if till does not exist: put till#1=answer-lost',
+      test: 'suite.mjs > takes a free lock',
+      evidence: 'own-write',
+      assertion: {
+        message: expect.stringContaining('the lock was free') as string,
+        file: 'suite.mjs',
+        line: 14,
+      },
+    },
+  ]);
+  expect(toReview).toEqual([]);
+  expect(passedUp).toContainEqual(expect.objectContaining({ id: 'Put tea#1=refused' }));
+  const atCleanUp = [...passedUp, ...survived].filter(
+    ({ id }) => id === 'Delete all keys#1=refused',
+  );
+  expect(atCleanUp).toHaveLength(1);
+  expect(coverage.setAside).toMatchObject([
+    { test: 'suite.mjs > is red', reason: 'fails-alone' },
+    { test: 'suite.mjs > is flaky', reason: 'flaky' },
+  ]);
+
+  const env = { ...environment, CORRAL_HOME: home };
+  const again = spawnSync('sh', ['-c', findings[0]!.again], { cwd: folder, env, encoding: 'utf8' });
+  expect([again.status, again.stdout]).toEqual([9, expect.stringContaining('at suite.mjs:14')]);
+}, 300_000);
+
+const isolated = 'ip link set lo up && exec "$@"';
+const canIsolate = spawnSync('unshare', ['-n', 'sh', '-c', isolated, '-', 'true']).status === 0;
+if (!canIsolate)
+  tellNotTested('corral try does not take port 2379 here: that needs a network namespace');
+
+it.runIf(canIsolate)(
+  'takes port 2379 by itself, and exits with 0 where errors are only passed up',
+  () => {
+    const words = [
+      'try',
+      '--central',
+      '1',
+      '--test',
+      'suite.mjs > stores tea',
+      '--',
+      'npm',
+      'test',
+    ];
+    const options = { cwd: shop(), env: { PATH, CORRAL_HOME: home }, encoding: 'utf8' } as const;
+
+    const { status, stdout, stderr } = spawnSync(
+      'unshare',
+      ['-n', 'sh', '-c', isolated, '-', corral, ...words],
+      options,
+    );
+
+    expect(stderr).toContain('now also at localhost:2379');
+    expect(stdout).toMatch(/^No finding in .* passed up to the tests\n.*--strict/s);
+    expect(status).toBe(0);
+  },
+  300_000,
+);
+
+it('runs the tests that --list names, one at a time', async () => {
+  const script = 'curl -sSf -XPUT "$CORRAL_URL/v2/keys/"{test} -dvalue=1';
+  const options = ['--central', '1', '--list', 'echo a; echo b', '--test', 'b', '-o', 'json'];
+  const words = ['try', ...options, '--only', 'PUT /v2/keys/b#1=refused', '--', 'sh', '-c', script];
+
+  const { code, stdout } = await inProcess(words, { home, environment: { PATH } });
+
+  expect((JSON.parse(stdout) as Report).findings).toMatchObject([
+    { test: 'b', again: expect.stringContaining("--list 'echo a; echo b'") as string },
+  ]);
+  expect(code).toBe(9);
+});
+
+const hasTooz = ['tooz', 'etcd3', 'testtools', 'fixtures'].every((name) =>
+  existsSync(`/usr/lib/python3/dist-packages/${name}`),
+);
+if (!hasTooz) {
+  tellNotTested(
+    'tooz is not searched here: apt-get install python3-tooz python3-etcd3 python3-testtools python3-fixtures',
+  );
+}
+
+it.runIf(hasTooz)(
+  "searches tests of Debian's tooz, whose errors are passed up",
+  async () => {
+    const address = ['--env', 'TOOZ_TEST_URL=etcd3://{host}:{port}'];
+    const filters = [
+      '*.test_create_group',
+      '*.test_get_lock_context',
+      '*.test_delete_group',
+    ].flatMap((one) => ['-k', one]);
+    const command = [
+      '/usr/bin/python3',
+      '-m',
+      'unittest',
+      ...filters,
+      'tooz.tests.test_coordination',
+    ];
+    const words = ['try', ...address, '-o', 'json', '--', ...command];
+
+    const { stdout, stderr } = await inProcess(words, { home, environment: { PATH } });
+
+    const report = JSON.parse(stdout) as Report;
+    expect(report.coverage, stderr).toMatchObject({ runner: 'unittest', tests: 3, faulted: 2 });
+    expect(report.passedUp.length).toBeGreaterThan(3 * report.toReview.length);
+    expect(report.findings).toEqual([]);
+  },
+  400_000,
+);
