@@ -11,7 +11,7 @@ import type { Asked } from '../names/requests.js';
 import type { KubernetesRun, Question } from '../run/run.js';
 import { hopHeaders } from './api-server.js';
 import type { ApiServer, Sent } from './api-server.js';
-import { answerExpired, answerOf, answerWith, tooMany, unavailable } from './statuses.js';
+import { answerExpired, answerOf, inject, tooMany, unavailable } from './statuses.js';
 
 export type Way = Pick<Question, 'connection' | 'user' | 'isDirect'> & {
   readonly run: KubernetesRun;
@@ -98,8 +98,8 @@ export class Exchange {
   /** True: the server hears nothing of the request. */
   #failsAtOnce({ failure }: Entry, verdict: Verdict | undefined): boolean {
     if (verdict === undefined) return false;
-    if (failure === 'refused') answerWith(this.#response, unavailable);
-    else if (failure === 'throttled') answerWith(this.#response, tooMany);
+    if (failure === 'refused') inject(this.#response, unavailable);
+    else if (failure === 'throttled') inject(this.#response, tooMany);
     else if (failure === 'killed-before') this.cut();
     else if (failure === 'restarted') this.#way.restart();
     else return false;

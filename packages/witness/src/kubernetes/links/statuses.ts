@@ -14,12 +14,12 @@ type Status = {
 export const unavailable: Status = {
   code: 503,
   reason: 'ServiceUnavailable',
-  message: marked('the server is currently unable to handle the request'),
+  message: 'the server is currently unable to handle the request',
 };
 export const tooMany: Status = {
   code: 429,
   reason: 'TooManyRequests',
-  message: marked('Too many requests, please try again later.'),
+  message: 'Too many requests, please try again later.',
   details: { retryAfterSeconds: 1 },
 };
 export const unauthorized: Status = { code: 401, reason: 'Unauthorized', message: 'Unauthorized' };
@@ -30,6 +30,11 @@ export function answerWith(response: ServerResponse, status: Status): void {
   const retry = details && { 'retry-after': String(details.retryAfterSeconds) };
   response.writeHead(code, { 'content-type': 'application/json', ...retry });
   response.end(`${JSON.stringify(objectOf(status))}\n`);
+}
+
+/** The same for a fault, whose message says that it was injected. */
+export function inject(response: ServerResponse, status: Status): void {
+  answerWith(response, { ...status, message: marked(status.message) });
 }
 
 /** A watch begins all the same, and its only event is the error. */
