@@ -9,23 +9,28 @@ type Attached = { readonly keys: KeyRange; readonly lease: bigint; readonly owne
 
 export class LeaseLosses {
   #attached: readonly Attached[] = [];
+  /** Undefined before the expiry. */
+  #revoked: ReadonlySet<bigint> | undefined;
   readonly #owners = new WeakMap<Entry, string>();
   /** They lost a key, and have attached none since. */
   readonly #losers = new Set<string>();
-  /** Requests that reached the store after the loss. One that was in flight may have been applied before it. */
+  /** Requests that reached the store after the expiry. One that was in flight may have been applied before it. */
   readonly #late = new WeakSet<Entry>();
 
   /** `owner` tells the client that sends it from all others. */
   sent(entry: Entry, owner: string): void {
     this.#owners.set(entry, owner);
-    if (this.#losers.has(owner)) this.#late.add(entry);
+    if (this.#revoked !== undefined) this.#late.add(entry);
   }
 
   /** `expire` gives the leases that it revoked, and `held` goes to the store after that. */
   async follow(expire: () => Promise<ReadonlySet<bigint>>, held: Entry): Promise<void> {
     const before = new Set(this.#attached);
     const revoked = await expire();
-    for (const { lease, owner } of before) if (revoked.has(lease)) this.#losers.add(owner);
+    this.#revoked = revoked;
+    for (const { lease, owner } of [...before, ...this.#attached]) {
+      if (revoked.has(lease)) this.#losers.add(owner);
+    }
     this.#attached = this.#attached.filter(({ lease }) => !revoked.has(lease));
     // A quick client has a new lease before the last revocation is acknowledged.
     for (const one of this.#attached) if (!before.has(one)) this.#losers.delete(one.owner);
@@ -40,8 +45,12 @@ export class LeaseLosses {
       this.#attached = this.#attached.filter((one) => !haveCommonKeys([one.keys], [keys]));
       if (lease === 'deleted' || lease === 0n) continue;
       this.#attached = [...this.#attached, { keys, lease, owner }];
-      // The store takes no put with an expired lease, so this is a new one.
-      if (this.#late.has(entry)) this.#losers.delete(owner);
+      // The store takes no put with an expired lease: it came just before the expiry, or the lease is a new one.
+      if (this.#revoked?.has(lease) === true && !this.#late.has(entry)) {
+        this.#losers.add(owner);
+        return;
+      }
+      this.#losers.delete(owner);
     }
     const hasPut = changes.some(({ lease }) => lease !== 'deleted');
     if (hasPut && this.#late.has(entry) && this.#losers.has(owner)) {

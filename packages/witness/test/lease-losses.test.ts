@@ -1,0 +1,30 @@
+// Puts with a lease whose responses cross the injected expiry.
+import { expect, it } from 'vitest';
+import { LeaseLosses } from '../src/etcd/run/lease-losses.js';
+import type { EtcdSeen } from '../src/index.js';
+import { oneKey } from '../src/names/key-ranges.js';
+import { Entry } from '../src/run/entry.js';
+
+const entry = (): Entry =>
+  new Entry({ at: 0, text: '', name: '', count: 1, sort: 'write', parts: [] });
+
+it.each([
+  ['during', 1n, true],
+  ['after', 1n, true],
+  ['during', 2n, undefined],
+  ['after', 2n, undefined],
+])('a put acknowledged %s the expiry of lease 1, with lease %s: %s', async (when, lease, mark) => {
+  const losses = new LeaseLosses();
+  const [lock, write] = [entry(), entry()];
+  const acknowledge = (): void => losses.applied(lock, [{ keys: oneKey('lock'), lease }]);
+  losses.sent(lock, 'A');
+
+  const expiry = losses.follow(() => Promise.resolve(new Set([1n])), entry());
+  if (when === 'during') acknowledge();
+  await expiry;
+  if (when === 'after') acknowledge();
+  losses.sent(write, 'A');
+  losses.applied(write, [{ keys: oneKey('seat'), lease: 0n }]);
+
+  expect((write as EtcdSeen).isAfterLeaseLoss).toBe(mark);
+});
