@@ -94,7 +94,10 @@ function writeCommands() {
     const isCompiled = existsSync(join(bin, compiled));
     if (!isCompiled) writeFileSync(join(bin, `${name}.js`), startOf(`../programs/${name}.mjs`));
     const file = `$(dirname "$(readlink -f "$0")")/${isCompiled ? compiled : `${name}.js`}`;
-    writeFileSync(join(bin, name), `#!/bin/sh\n${withoutNode}exec node "${file}" "$@"\n`);
+    // Tests under `corral try` that start etcd get the shim, also where this one comes first on their PATH.
+    const toShim =
+      name === 'etcd' ? '[ -z "$CORRAL_ETCD_SHIM" ] || exec "$CORRAL_ETCD_SHIM" "$@"\n' : '';
+    writeFileSync(join(bin, name), `#!/bin/sh\n${toShim}${withoutNode}exec node "${file}" "$@"\n`);
   }
   for (const name of ['corral', ...programs]) chmodSync(join(bin, name), 0o755);
 }

@@ -80,7 +80,10 @@ function checkSomethingWasPossible(
   const runs = subjects.flatMap(({ baselines }) => baselines);
   if (signal.aborted) return;
   if (!contact.isMade && protocol.unreachable !== undefined) {
-    if (runs.length === 0 && !contact.hasAdvised) return contact.advise();
+    if (runs.length === 0 && !contact.hasAdvised) {
+      contact.advise();
+      return;
+    }
     const failed = runs.findLast(({ code }) => code !== 0);
     const how = failed ? 'failed' : runs.length === 0 ? 'did not end' : 'passed or were skipped';
     throw contact.unreached(`, and the tests ${how}`, failed && linesOf(failed).slice(-outputMax));

@@ -232,7 +232,7 @@ describe('the three ranks', () => {
 
 describe('jobs', () => {
   const many = (test: (key: string) => PlayedTest) =>
-    Object.fromEntries([...'abcdef'].map((key) => [key, test(key)]));
+    Object.fromEntries('abcdef'.split('').map((key) => [key, test(key)]));
   const withPort =
     (key: string): PlayedTest =>
     (_, __, others) =>
@@ -265,6 +265,14 @@ describe('jobs', () => {
     expect([found.survived.length, found.missed, asideIn(found)]).toEqual([8, [], []]);
   });
 
+  it('stay one where the tests start servers of their own', async () => {
+    const tests = many((key) => () => ({ requests: `Put ${key}`, hasOwnServer: true }));
+
+    const { found, width } = await searchPlayed(tests, { jobs: 4 });
+
+    expect([width, found.survived.length]).toEqual([1, 6]);
+  });
+
   it('go on when the cluster of one breaks down', async () => {
     let broken = false;
     const breaking: PlayedTest = (fault) => {
@@ -287,10 +295,17 @@ describe('jobs', () => {
 });
 
 it.each([
-  ['tests', Object.fromEntries([...'abcdefg'].map((key) => [key, robust(`Put ${key}`)]))],
+  ['tests', Object.fromEntries('abcdefg'.split('').map((key) => [key, robust(`Put ${key}`)]))],
   [
     'the faults of one test',
-    { a: robust([...'abcdefghijkl'].map((key) => `Put ${key}`).join('\n')) },
+    {
+      a: robust(
+        'abcdefghijkl'
+          .split('')
+          .map((key) => `Put ${key}`)
+          .join('\n'),
+      ),
+    },
   ],
 ])('shards split %s, and leave nothing out', async (_, tests) => {
   const whole = faultsIn((await searchPlayed(tests)).runs);
@@ -317,8 +332,11 @@ describe('the time', () => {
 
   it('leaves an account of the tests that it did not reach, which count as unknown', async () => {
     const off = new AbortController();
-    const cut: PlayedTest = () => (off.abort(), { requests: 'Put z' });
-    const rest = Object.fromEntries([...'uvwx'].map((key) => [key, robust(`Put ${key}`)]));
+    const cut: PlayedTest = () => {
+      off.abort();
+      return { requests: 'Put z' };
+    };
+    const rest = Object.fromEntries('uvwx'.split('').map((key) => [key, robust(`Put ${key}`)]));
 
     const { found } = await searchPlayed(
       { a: robust('Put a'), b: robust('Put b'), c: robust('Put c'), cut, ...rest },
@@ -338,7 +356,11 @@ describe('before any request has arrived', () => {
     const stage: Stage = {
       usualPort: {
         number: 2379,
-        take: () => ((state.hasPort = isFree), state.onPort(), Promise.resolve(isFree)),
+        take() {
+          state.hasPort = isFree;
+          state.onPort();
+          return Promise.resolve(isFree);
+        },
       },
       requestsSoFar: () => state.requests,
       async run({ failure, invocation }) {

@@ -19,6 +19,8 @@ export type Attempt = {
   readonly seen: readonly Seen[];
   /** Requests of the tests themselves go where nothing fails. */
   readonly usesDirect?: boolean;
+  /** The test has started a server, at an address that tests of another job might take for theirs. */
+  readonly hasOwnServer?: boolean;
   /** When a fault that hits no request met the first attempt to connect, in milliseconds since the start. */
   readonly outage?: { readonly from: number };
   /** The id of the test; undefined for the whole command. */

@@ -118,7 +118,8 @@ export class Jobs {
   /** The first fault does not wait for more clusters. */
   #shouldWiden(): boolean {
     const { wishes, plan } = this.#session;
-    if (this.#isWidened || wishes.jobs === 1 || this.#first.hasPort) return false;
+    const hasFixedAddress = this.#first.hasPort || this.#session.isSerial;
+    if (this.#isWidened || wishes.jobs === 1 || hasFixedAddress) return false;
     const hasWork = plan.waiting.length + plan.left().length > 1;
     return this.count === 1 && this.#hasTrials && hasWork;
   }

@@ -32,6 +32,7 @@ export class Session {
   readonly share: Share;
   readonly #turns = new Turns();
   readonly #inCompany = new WeakSet<Attempt>();
+  #isSerial = false;
 
   constructor(wishes: WholeSearch, deadline: Deadline, share: Share) {
     this.wishes = wishes;
@@ -39,11 +40,21 @@ export class Session {
     this.share = share;
   }
 
+  /** A test has started a server of its own, so no runs go side by side any more. */
+  get isSerial(): boolean {
+    return this.#isSerial;
+  }
+
   /** Undefined when the search is over: a run that was cut says nothing. */
   async run(stage: Stage, subject: Subject, order: Order = {}): Promise<Attempt | undefined> {
     const work = (): Promise<Attempt | undefined> => this.#runNow(stage, subject, order);
-    if (order.isAlone === true || subject.runsAlone) return this.#turns.alone(work);
+    if (order.isAlone === true || subject.runsAlone || this.#isSerial)
+      return this.#turns.alone(work);
     const { result, hadCompany } = await this.#turns.share(work);
+    if (result?.hasOwnServer === true) {
+      this.#isSerial = true;
+      if (hadCompany) return this.#turns.alone(work);
+    }
     if (result !== undefined && hadCompany) this.#inCompany.add(result);
     return result;
   }

@@ -16,6 +16,7 @@ export type Play = {
   /** It goes on until the search ends it. */
   readonly waits?: boolean;
   readonly lengthMs?: number;
+  readonly hasOwnServer?: boolean;
 };
 
 /** `run` counts the runs of this test from 1; `others` are the runs that are under way beside it. */
@@ -127,6 +128,7 @@ function ranOf(play: Play, { failure: fault, vocabulary }: RunOptions) {
     seen,
     output,
     code: failure ? 1 : 0,
+    hasOwnServer: play.hasOwnServer ?? false,
     lengthMs: play.lengthMs ?? 1,
   };
 }

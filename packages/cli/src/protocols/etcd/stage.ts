@@ -96,6 +96,7 @@ export class EtcdStage implements OpenStage {
         this.#isPreparing = false;
       },
     });
+    const hasOwnServer = shim.started > 0;
     await shim.stopServers();
     await witness.end();
     const { outage, seen } = witness;
@@ -104,6 +105,7 @@ export class EtcdStage implements OpenStage {
       protocol: 'etcd',
       ...(outage && { outage }),
       failure,
+      hasOwnServer,
       usesDirect: side.isUsed,
       seen: [...seen],
     };

@@ -39,7 +39,7 @@ export function writeScripts(
   const fifo = `${shellWord(directory)}/${fifoOf('', '$$')}`;
   const script = `#!/bin/sh
 # Options for the suite's Node, such as loaders and coverage, are not for Corral's programs.
-unset NODE_OPTIONS NODE_V8_COVERAGE
+unset NODE_OPTIONS NODE_V8_COVERAGE CORRAL_ETCD_SHIM
 if ${mkfifo} ${fifo} && exec ${lifeDescriptor}<>${fifo} && corral_answer=$(${lineOf([process.execPath, asker])} $$ "$@"); then
   eval "$corral_answer"
 fi

@@ -81,7 +81,9 @@ export class EtcdShim {
   onPath(given: Environment): Environment {
     // Without the variable, programs search the system's default.
     const { PATH = '/usr/local/bin:/usr/bin:/bin' } = given;
-    return { ...given, PATH: `${this.#directory}${delimiter}${PATH}` };
+    // npm puts node_modules/.bin in front of it, whose etcd may be Corral's own. That one follows the variable.
+    const CORRAL_ETCD_SHIM = join(this.#directory, 'etcd');
+    return { ...given, PATH: `${this.#directory}${delimiter}${PATH}`, CORRAL_ETCD_SHIM };
   }
 
   /** Kills the servers that the suite has left behind, and resolves when their ports are free. */
