@@ -110,6 +110,17 @@ describe('in an application that survives most faults', () => {
     expect(evidenceOf(requests, failure, others(9))).toBe(expected);
   });
 
+  it('which only watches, the faults that show the same bug do not count against it', () => {
+    const result = { status: 'failed', failure: wrong } as const;
+    const same = ['b', 'c', 'd'].map((key) =>
+      brokenBy(runOf(`Event ${key} !watch-ended`, { result })),
+    );
+
+    expect(
+      evidenceOf('Event a !watch-ended', wrong, [...same, ...others(3, 'Get').slice(0, 3)]),
+    ).toBe('finding wrong-result');
+  });
+
   it('one survived fault promises nothing', () => {
     expect(evidenceOf('Put a !refused', reset, others(1).slice(0, 1))).toBe(
       'passed-up injected-error',

@@ -15,7 +15,7 @@ import { GrpcClient, until } from './support/client.js';
 import { stores } from './support/store.js';
 import type { TestStore } from './support/store.js';
 
-const stopped = 'etcdserver: server stopped (injected by corral)';
+const stopped = 'etcdserver: server stopped';
 
 describe.each(stores)('before %s', (_, start) => {
   let store: TestStore;

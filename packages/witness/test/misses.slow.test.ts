@@ -84,7 +84,7 @@ it('unavailable needs no power over the store', async () => {
   const [witness, client] = await powerless();
   const { came } = witness.failNext('Put a', 'unavailable', 1);
 
-  await expect(client.call('put', { key: 'a' })).rejects.toThrow('injected by corral');
+  await expect(client.call('put', { key: 'a' })).rejects.toThrow('server stopped');
   await expect(client.call('status', {})).rejects.toMatchObject({ code: 14 });
 
   expect(await came).toMatchObject({ failure: 'unavailable' });

@@ -11,7 +11,7 @@ import { startOurs } from './support/store.js';
 import type { TestStore } from './support/store.js';
 
 const noLeader = { code: 14, details: 'etcdserver: no leader' };
-const stopped = { code: 14, details: 'etcdserver: server stopped (injected by corral)' };
+const stopped = { code: 14, details: 'etcdserver: server stopped' };
 const hasLeader = Metadata.fromHttp2Headers({ hasleader: 'true' });
 
 let store: TestStore;

@@ -5,7 +5,7 @@ import { hitOf, linesOf, retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Outcome } from '../runs/examine.js';
 import type { Protocol, Signs } from '../runs/protocol.js';
-import { assertionOf } from './assertion.js';
+import { assertionOf, placeOf } from './assertion.js';
 
 export type Rank = 'finding' | 'to-review' | 'passed-up';
 
@@ -53,7 +53,12 @@ export function rankerOf(protocol: Protocol, all: readonly Outcome[]): Ranker {
     // Clients retry reads by themselves, so only writes show what an application promises for its writes.
     const writes = atWrites.filter(isOther);
     const isByWrites = writes.length > 1 || reading.isErrorAtWrite;
-    const others = isByWrites ? writes : judged.filter((one) => one !== outcome);
+    // One bug in the handling of a watch shows with most faults of an application that only watches.
+    const isSameSymptom = ({ shown, failed }: Outcome): boolean =>
+      failed > 0 && !reading.isReported && read(shown)?.symptom === reading.symptom;
+    const others = isByWrites
+      ? writes
+      : judged.filter((one) => one.shown !== outcome.shown && !isSameSymptom(one));
     const survived = others.filter(({ verdict }) => verdict === 'survived').length;
     const isInBody =
       outcome.isShared !== true && outcome.shown.result?.failure?.phase === undefined;
@@ -72,6 +77,8 @@ type Reading = Signs & {
   /** It is somewhere in the output, where clients also log errors that they then retry. */
   readonly isLogged: boolean;
   readonly isRetried: boolean;
+  /** The same where the same assertion fails, and not with the injected error. */
+  readonly symptom: string | undefined;
 };
 
 /** `promise` says why the application can be expected to survive a fault. */
@@ -121,11 +128,15 @@ function readingOf(protocol: Protocol, shown: Attempt): Reading | undefined {
   const showsError = (line: string): boolean =>
     signs?.error?.test(line) === true && !usual.has(masked(line));
   const message = shown.result?.failure?.message.split('\n');
+  const assertion = assertionOf(shown);
+  // The last lines of a run that was killed are whatever it logged last.
+  const isReported = (message ?? (shown.isHung ? [] : assertion.message)).some(showsError);
+  const where = [...assertion.tests, placeOf(assertion) ?? assertion.message.map(masked)].join();
   const reading = signs && {
     ...signs,
     isErrorAtWrite: signs.nature === 'error' && hit?.sort === 'write' && !shown.failure?.times,
-    // The last lines of a run that was killed are whatever it logged last.
-    isReported: (message ?? (shown.isHung ? [] : assertionOf(shown).message)).some(showsError),
+    isReported,
+    symptom: isReported ? undefined : where,
     isLogged: linesOf(shown).some(showsError),
     isRetried: hit !== undefined && retryOf(hit, shown) !== undefined,
   };

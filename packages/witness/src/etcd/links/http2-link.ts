@@ -19,7 +19,7 @@ import {
 } from '@corral/grpc/http2';
 import { callOf } from '../calls/call.js';
 import { readable } from '../../machine/readable.js';
-import { injectedMark, marked } from '../../names/seen.js';
+import { injectedMark } from '../../names/seen.js';
 import type { Verdict } from '../../run/run.js';
 import type { EtcdRun } from '../run/run.js';
 import { GrpcStream } from './grpc-stream.js';
@@ -39,11 +39,8 @@ const limits: ReadonlyMap<number, number> = new Map([
   [setting.maxFrameSize, 16_384],
 ]);
 
-/** What clients read when a fault ends their call: the text of a member that stops meanwhile. */
-const stopped: Failure = {
-  ...failures.serverStopped,
-  message: marked(failures.serverStopped.message),
-};
+/** A fault ends a call as a member that stops does. The text stays exact: Go's client maps it to `ErrStopped`. */
+const stopped: Failure = failures.serverStopped;
 
 /** The names of errors that a side causes by breaking the protocol. */
 const ofPeers: ReadonlySet<string> = new Set(['ConnectionError', 'HpackError']);
