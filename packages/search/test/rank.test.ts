@@ -84,6 +84,14 @@ describe('in a library that passes errors up', () => {
     expect(evidenceOf('', wrong, others(0), { seen })).toBe('finding lost-lease');
   });
 
+  it('a write that is refused in the baseline too proves nothing', () => {
+    const requests = 'Put a -> refused: requested lease not found\nGet b !lease-expired';
+
+    expect(evidenceOf(requests, wrong, others(0), { baseline: runOf(requests) })).toBe(
+      'to-review unexplained',
+    );
+  });
+
   it('an error that the baseline prints too is not the injected one', () => {
     const line = said('ok 3 - reports that etcd is unavailable');
 
@@ -102,12 +110,21 @@ describe('in an application that survives most faults', () => {
     ['finding gave-up', 'Put a !refused', reset],
     ['finding gave-up', 'Put a !leader-killed', reset],
     ['finding wrong-result', 'Event a !watch-ended', wrong],
-    ['finding wrong-result', retried, wrong],
+    ['finding wrong-result', 'Put a !refused', wrong],
+    ['to-review unexplained', 'Put a !answer-lost\nPut a', wrong],
     ['passed-up injected-error', 'Put a !unavailable\nPut a !unavailable', reset],
     ['passed-up injected-error', 'Put a !refused', { ...reset, phase: 'set-up' }],
     ['to-review timed-out', retried, timeout],
   ])('%s: %j, %j', (expected, requests, failure) => {
-    expect(evidenceOf(requests, failure, others(9))).toBe(expected);
+    expect(evidenceOf(requests, failure, others(9), { lengthMs: 5_000 })).toBe(expected);
+  });
+
+  it.each([
+    ['Event a !watch-ended', 500],
+    ['Put a !unavailable', 2_500],
+    ['Get a !lease-expired', 500],
+  ])('a test that does not wait for it to recover from %j is to review', (requests, lengthMs) => {
+    expect(evidenceOf(requests, wrong, others(9), { lengthMs })).toBe('to-review unexplained');
   });
 
   it('which only watches, the faults that show the same bug do not count against it', () => {
@@ -117,7 +134,9 @@ describe('in an application that survives most faults', () => {
     );
 
     expect(
-      evidenceOf('Event a !watch-ended', wrong, [...same, ...others(3, 'Get').slice(0, 3)]),
+      evidenceOf('Event a !watch-ended', wrong, [...same, ...others(3, 'Get').slice(0, 3)], {
+        lengthMs: 5_000,
+      }),
     ).toBe('finding wrong-result');
   });
 

@@ -224,6 +224,17 @@ describe.each(stores)('before %s', (_, start) => {
     expect(witness.seen.at(-1)).toMatchObject({ answer: 'no such key', failure: 'lease-expired' });
   });
 
+  it('lease-expired misses where the leases have ended by themselves', async () => {
+    using client = begin('lease-expired', 'Get lock');
+    const { id } = await client.call('leaseGrant', { ttl: 60 });
+    await direct.call('leaseRevoke', { id });
+
+    await client.call('range', { key: 'lock' });
+
+    expect(witness.seen.at(-1)?.problem).toBe('its leases had already expired');
+    expect(witness.seen.at(-1)).not.toHaveProperty('failure');
+  });
+
   const afterLoss = (): readonly string[] =>
     witness.seen.flatMap((one: EtcdSeen) => (one.isAfterLeaseLoss === true ? one.text : []));
 

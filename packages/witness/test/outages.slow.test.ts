@@ -201,7 +201,7 @@ describe('unavailable', () => {
     using next = new GrpcClient(url);
 
     expect([put, await watch.ended]).toMatchObject([stopped, stopped]);
-    expect(during).toEqual([expect.any(Error), expect.any(Error)]);
+    expect(during).toMatchObject([{ code: 'ECONNREFUSED' }, { code: 'ECONNREFUSED' }]);
     expect((await next.call('range', { key: 'a' })).count).toBe(0);
     expect(hit()).toEqual(['Put a']);
   });

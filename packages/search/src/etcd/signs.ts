@@ -1,5 +1,5 @@
 // What the requests of a failed run show about a client of etcd.
-import { conditionUnmet, injectedMark } from '@corral/witness';
+import { conditionUnmet, injectedMark, outageMs } from '@corral/witness';
 import type { EtcdSeen, FailureKind } from '@corral/witness';
 import { hitOf, linesOf, retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
@@ -20,6 +20,9 @@ const connectionErrors = [
 const outageErrors = ['no leader', 'leader changed', 'request timed out', 'deadline.?exceeded'];
 const leaseError =
   /lease\b.{0,40}\b(not found|expired|invalid|revoked|gone|lost)|LeaseInvalid|session (is |has )?(expired|closed)/i;
+
+/** A test that does not wait so much longer than without the fault cannot show that an application never recovers. */
+const recoveryMs = 1_000;
 
 const anyOf = (...words: readonly string[]): RegExp => new RegExp(words.join('|'), 'i');
 const connection = anyOf(...connectionErrors);
@@ -45,7 +48,23 @@ export function signsOf(shown: Attempt): Signs {
   const kind = shown.failure?.kind as FailureKind<'etcd'>;
   const harm = ownWrite(shown) ?? lostLease(shown);
   const hasGivenUp = kind === 'leader-killed' && shown.seen.at(-1) === hitOf(shown);
-  return { ...natures[kind], ...(harm && { harm }), hasGivenUp };
+  const excuse = excuseFor(shown, natures[kind].nature);
+  return { ...natures[kind], ...(harm && { harm }), ...(excuse && { excuse }), hasGivenUp };
+}
+
+function excuseFor(shown: Attempt, nature: Signs['nature']): string | undefined {
+  if (nature === 'order') return undefined;
+  if (nature === 'error') {
+    const hit = hitOf(shown);
+    const writes = [hit, hit && retryOf(hit, shown)].filter((one) => one?.wrote?.length);
+    return writes.length === 2
+      ? 'the retry applied the same write again, and the test may just be counting events or revisions'
+      : undefined;
+  }
+  const waitedMs = shown.lengthMs - (shown.baseline?.lengthMs ?? 0);
+  return waitedMs < recoveryMs + (nature === 'outage' ? outageMs : 0)
+    ? 'the test may have ended before the application could recover'
+    : undefined;
 }
 
 function ownWrite(shown: Attempt): Signs['harm'] {
@@ -66,10 +85,11 @@ function lostLease(shown: Attempt): Signs['harm'] {
     const said = `The application went on writing after it had lost its lease: ${late.text}`;
     return { evidence: 'lost-lease', said };
   }
-  const refused = seen.find(
-    ({ sort, name, answer = '' }) =>
-      sort === 'write' && !name.startsWith('Lease') && leaseError.test(answer),
-  );
+  const isRefused = ({ sort, name, answer = '' }: EtcdSeen): boolean =>
+    sort === 'write' && !name.startsWith('Lease') && leaseError.test(answer);
+  // Some tests have such a write refused on purpose.
+  const isUsual = shown.baseline?.seen.some(isRefused) === true;
+  const refused = isUsual ? undefined : seen.find(isRefused);
   if (refused === undefined || linesOf(shown).some((line) => leaseError.test(line)))
     return undefined;
   const said = `etcd refused a write because its lease was gone, and the application did not report that: ${refused.text}`;

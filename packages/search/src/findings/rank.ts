@@ -106,13 +106,16 @@ function rankOf(shown: Attempt, reading: Reading, promise: string | undefined): 
   if (nature === 'order') {
     return rankingBy('wrong-result', 'No request failed, and yet the result was wrong.');
   }
-  if (promise !== undefined) {
+  if (promise !== undefined && reading.excuse === undefined) {
     const said = `The test failed, and not with the injected error. Otherwise ${promise}.`;
     return rankingBy('wrong-result', said);
   }
   // An exception of the application's own making, right after a request that nobody retried.
   if (isUnretried && kind === 'error') return passedUp;
-  return rankingBy('unexplained', 'the test failed, and not with the injected error');
+  return rankingBy(
+    'unexplained',
+    reading.excuse ?? 'the test failed, and not with the injected error',
+  );
 }
 
 const passedUp = rankingBy('injected-error', 'the test saw the injected error');

@@ -32,6 +32,8 @@ export type Signs = {
   readonly error?: RegExp;
   /** The trace proves that the application misbehaved. */
   readonly harm?: { readonly evidence: 'own-write' | 'lost-lease'; readonly said: string };
+  /** Why a correct application may fail the test, too. */
+  readonly excuse?: string;
   /** The application never tried what would have ended the outage for it, such as another member. */
   readonly hasGivenUp?: boolean;
 };

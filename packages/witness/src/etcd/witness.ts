@@ -69,7 +69,7 @@ export class Witness {
     return this.#run.seen;
   }
 
-  /** Of `late-start`, in milliseconds since `begin`. Undefined while nobody has tried to connect. */
+  /** Of `late-start` and `unavailable`, in milliseconds since `begin`. Undefined while nobody has tried to connect. */
   get outage(): { readonly from: number } | undefined {
     const from = this.#late?.from;
     return from === undefined ? undefined : { from };
@@ -128,6 +128,12 @@ export class Witness {
     this.#connections = 0;
     const isLate = run.failure?.kind === 'late-start';
     this.#late = isLate ? new LateStart(this.#clock, (isShut) => this.#shut(isShut)) : undefined;
+    this.#run.restart.onBegin(() => {
+      this.#late?.end();
+      // `unavailable` closes the ports in the same way, at once.
+      this.#late = new LateStart(this.#clock, (isShut) => this.#shut(isShut));
+      this.#late.admits();
+    });
     for (const proxy of this.#proxies) proxy.clear();
     for (const pair of this.#ownPairs) pair.destroy();
   }

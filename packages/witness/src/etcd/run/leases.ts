@@ -51,8 +51,7 @@ export class Leases {
     const revoked = new Set<bigint>();
     const outcomes = await Promise.allSettled(
       [...this.#held].map(async (id) => {
-        await this.#store.revoke(id, token);
-        revoked.add(id);
+        if (await this.#store.revoke(id, token)) revoked.add(id);
         this.gone(id);
       }),
     );

@@ -28,12 +28,14 @@ export class Store {
     throw new Error('the tests started this etcd themselves, so Corral does not kill its leader');
   }
 
-  async revoke(id: bigint, token: string | undefined): Promise<void> {
+  /** False: it had ended by itself. */
+  async revoke(id: bigint, token: string | undefined): Promise<boolean> {
     try {
       await this.#ask(this.#servers(), 'leaseRevoke', { id }, token);
+      return true;
     } catch (error) {
-      // It may have ended by itself.
       if (!String(error).includes(failures.leaseNotFound.message)) throw error;
+      return false;
     }
   }
 
