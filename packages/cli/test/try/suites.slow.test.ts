@@ -126,8 +126,8 @@ it.runIf(hasTooz)(
     const address = ['--env', 'TOOZ_TEST_URL=etcd3://{host}:{port}'];
     const filters = [
       '*.test_create_group',
-      '*.test_get_lock_context',
-      '*.test_delete_group',
+      '*.test_get_lock_context_fails',
+      '*.test_heartbeat',
     ].flatMap((one) => ['-k', one]);
     const command = [
       '/usr/bin/python3',

@@ -47,9 +47,10 @@ export class FirstContact implements Stage {
   async run(options: RunOptions): Promise<Ran> {
     const hadPort = this.hasPort;
     const ran = await this.#listen(options);
-    if (this.#isMade || hadPort || options.signal?.aborted === true) return ran;
+    if (hadPort || options.signal?.aborted === true) return ran;
+    if (this.#isMade) return { ...ran, isToRepeat: this.hasPort && ran.code !== 0 };
     if (this.#stage.usualPort === undefined) return ran;
-    if (await this.#takePort()) return this.#listen(options);
+    if (await this.takePort()) return { ...ran, isToRepeat: true };
     // One test may well need no server. The command as the user typed it decides, and ends at its first request.
     if (options.invocation !== undefined) {
       const heard = new AbortController();
@@ -62,15 +63,8 @@ export class FirstContact implements Stage {
     );
   }
 
-  /** A listing needs no server, unless it fails or waits without one. */
-  readonly forListing: Stage = {
-    run: async (options) => {
-      const hadPort = this.hasPort;
-      const ran = await this.#listen(options);
-      const mayHelp = ran.code !== 0 && !this.#isMade && !hadPort && !options.signal?.aborted;
-      return mayHelp && (await this.#takePort()) ? this.#listen(options) : ran;
-    },
-  };
+  /** For a listing, which needs no server unless it waits for one. */
+  readonly forListing: Stage = { run: (options) => this.#listen(options) };
 
   /** For a search that ends without a request. `why` goes on with the first sentence. */
   unreached(why: string, log: readonly string[] = []): ClusterError {
@@ -101,9 +95,10 @@ export class FirstContact implements Stage {
       if (this.#isMade) return onRequest?.();
       const { silenceMs: patienceMs } = this.#options;
       if (this.#silentMs < patienceMs) return;
-      // The run's own call of #takePort reports an error.
-      this.#takePort().catch(() => undefined);
-      if (this.#hasPort === false || this.#silentMs >= 2 * patienceMs) this.advise();
+      // The run's own call of takePort reports an error.
+      this.takePort().catch(() => undefined);
+      const isTaken = this.#hasPort === false && this.#stage.usualPort !== undefined;
+      if (isTaken || this.#silentMs >= 2 * patienceMs) this.advise();
     };
     const timer = systemClock.every(pollMs, look);
     const ran = await this.#stage.run(options).finally(() => timer.cancel());
@@ -112,7 +107,8 @@ export class FirstContact implements Stage {
     return ran;
   }
 
-  #takePort(): Promise<boolean> {
+  /** False where there is none, or somebody else has it. */
+  takePort(): Promise<boolean> {
     const { usualPort } = this.#stage;
     this.#taking ??= (usualPort?.take() ?? Promise.resolve(false)).then((isTaken) => {
       this.#hasPort = isTaken;

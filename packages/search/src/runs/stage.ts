@@ -5,7 +5,11 @@ import type { Attempt } from './attempt.js';
 import type { Spares } from './protocol.js';
 
 /** A search adds what it knows of a run. */
-export type Ran = Omit<Attempt, 'protocol'> & Partial<Pick<Attempt, 'protocol'>>;
+export type Ran = Omit<Attempt, 'protocol'> &
+  Partial<Pick<Attempt, 'protocol'>> & {
+    /** It ran before the cluster was where the tests look for it, and says nothing. */
+    readonly isToRepeat?: boolean;
+  };
 
 /** Where the command runs again and again, each time with an empty store. */
 export interface Stage {

@@ -1,4 +1,6 @@
 // The tests of a command, as its runner lists them.
+import { mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
 import { ClusterError, counted, nearestName } from '@corral/kit';
 import { runnerOf } from '../runners/recognize.js';
 import { CannotList } from '../runners/runner.js';
@@ -34,8 +36,21 @@ export async function listTests(wishes: WholeSearch, place: Place): Promise<List
   const runner = suite.runner ?? runnerOf(command, suite);
   try {
     if (runner === undefined) throw new CannotList('Corral knows no such test runner');
-    const bench = { cwd, env, scratch: place.scratch, ...executorsOf(wishes, place) };
-    const tests = await runner.list(command, bench);
+    const { contact, scratch } = place;
+    const { hasFailed, ...executors } = executorsOf(wishes, place);
+    const list = (): Promise<readonly Test[]> =>
+      runner.list(command, {
+        cwd,
+        env,
+        scratch: mkdtempSync(join(scratch, 'tests-')),
+        ...executors,
+      });
+    const tests = await list().catch(async (error: unknown) => {
+      // Some suites connect while they are loaded.
+      const mayHelp = hasFailed() && !contact.isMade && !place.deadline.isOver;
+      if (mayHelp && (await contact.takePort())) return list();
+      throw error;
+    });
     if (tests.length === 0) throw new CannotList(`${runner.name} lists no test`);
     if (suite.test !== undefined) return { runner: runner.name, tests: named(suite.test, tests) };
     say(`${runner.name}: ${counted(tests.length, 'test')}, to run one at a time\n`);
@@ -57,8 +72,14 @@ function executorsOf({ signal, say }: WholeSearch, { stage, contact, deadline }:
     return { code: ran.code, lines: linesOf(ran) };
   };
   let hasSaid = false;
+  let hasFailed = false;
   return {
-    exec: (invocation: Invocation) => exec(contact.forListing, invocation, deadline.signal),
+    hasFailed: () => hasFailed,
+    async exec(invocation: Invocation): Promise<Exit> {
+      const exit = await exec(contact.forListing, invocation, deadline.signal);
+      hasFailed ||= exit.code !== 0;
+      return exit;
+    },
     compile(invocation: Invocation): Promise<Exit> {
       if (!hasSaid) say('compiling, which does not count against --time\n');
       hasSaid = true;

@@ -111,6 +111,7 @@ export class Session {
       signal: deadline.signal,
     });
     if (deadline.signal.aborted) return undefined;
+    if (ran.isToRepeat === true) return this.#runNow(stage, subject, order);
     const read = started?.read({ code: ran.code, lines: linesOf(ran) });
     // A runner takes the signal that ends a hung run for a crash.
     const isStopped = ran.isHung && read?.failure?.kind === 'crash';
