@@ -56,15 +56,19 @@ async function searchUntil(
       checkSomethingWasPossible(session, contact);
       return resultsOf(session, jobs, runner);
     }
-    say('no test passes alone, so every run is of the whole command\n');
+    say('no test that sends requests passes alone, so every run is of the whole command\n');
     [runner, tests] = [undefined, [undefined]];
   }
 }
 
 /** The tests may depend on each other, or on something that their adapter leaves out. */
 function needsWholeCommand({ plan, wishes, deadline }: Session): boolean {
-  const isLost = ({ test, aside }: Subject): boolean =>
-    test !== undefined && (aside?.reason === 'fails-alone' || aside?.reason === 'not-run');
+  // The whole command would only hide that a test is flaky or retried.
+  const isLost = ({ test, aside, requests }: Subject): boolean =>
+    test !== undefined &&
+    (aside === undefined
+      ? requests.length === 0
+      : ['fails-alone', 'not-run', 'skipped'].includes(aside.reason));
   const isFree = wishes.suite?.test === undefined && wishes.suite?.runner === undefined;
   const isSplit = (wishes.shard?.count ?? 1) > 1;
   return isFree && !isSplit && !deadline.isOver && plan.subjects.every(isLost);
@@ -85,10 +89,22 @@ function checkSomethingWasPossible(
       return;
     }
     const failed = runs.findLast(({ code }) => code !== 0);
-    const how = failed ? 'failed' : runs.length === 0 ? 'did not end' : 'passed or were skipped';
+    const how = failed
+      ? 'failed'
+      : runs.length === 0
+        ? 'did not end'
+        : `passed or were skipped${deadline.isOver ? ', as far as there was time' : ''}`;
     throw contact.unreached(`, and the tests ${how}`, failed && linesOf(failed).slice(-outputMax));
   }
   const requests = subjects.flatMap((one) => one.requests);
+  const hasVictim = requests.some(
+    ({ isKillable, sort }) => isKillable === true && sort === 'write',
+  );
+  if (deadline.isOver && kill !== undefined && !hasVictim) {
+    wishes.say(
+      `--kill ${kill}: no process with that word has written so far, so none was killed\n`,
+    );
+  }
   if (deadline.isOver) return;
   if (kill !== undefined && requests.length > 0) mortalIn(requests, kill);
   if (

@@ -56,6 +56,12 @@ describe('a file of version 1', () => {
     ['another test', failing('Put q/4 !refused', 'TestR', 'shop.TestR'), false],
   ])('%s: %$', (_, outcome, is) => expect(accepts(fileWith(text), outcome)).toBe(is));
 
+  it('does not accept in another test what it has accepted in one', () => {
+    const both = JSON.stringify({ version: 1, accepted: ['Put q/0#7=refused', ...accepted] });
+
+    expect(accepts(fileWith(both), failing('Put q/0 !refused', 'TestR', 'shop.TestR'))).toBe(false);
+  });
+
   it('keeps its entries when more is accepted', () => {
     const file = fileWith(text);
     const found = findingsOf([failing('Put b !refused', 'TestB')], [], new Set());

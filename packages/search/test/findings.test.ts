@@ -420,7 +420,7 @@ describe('the report', () => {
     const xml = readFileSync(file, 'utf8');
 
     expect(xml).toContain('tests="2" failures="1" skipped="1"');
-    expect(xml).toContain('classname="corral try -- go test"');
+    expect(xml).toContain('classname="corral try -- go test (');
     expect(xml).toContain('&lt;a&gt; &amp; &quot;b&quot;</failure>');
   });
 });

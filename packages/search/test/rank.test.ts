@@ -39,14 +39,21 @@ const said = (...lines: string[]) => ({ output: lines.map((text) => ({ at: 0, te
 describe('in a library that passes errors up', () => {
   it.each<[string, string, TestFailure | undefined, Partial<Attempt>?]>([
     ['passed-up injected-error', 'Put a !answer-lost', reset],
-    ['passed-up injected-error', 'Put a !refused', { kind: 'error', message: 'Not Found' }],
+    ['to-review unexplained', 'Put a !refused', { kind: 'error', message: 'TypeError: a is null' }],
+    [
+      'to-review unexplained',
+      'Put a !refused',
+      { ...wrong, file: 'a_test.go' },
+      said('warn: server stopped'),
+    ],
+    ['finding own-write', ownWrite, { ...wrong, message: 'the lock is unavailable: held by B' }],
     ['passed-up injected-error', 'Put a !refused', wrong, said('warn: injected by corral')],
     [
       'passed-up injected-error',
       'Put a !lease-expired',
       { ...wrong, message: 'requested lease not found' },
     ],
-    ['passed-up injected-error', ownWrite, reset],
+    ['to-review unexplained', ownWrite, reset],
     [
       'passed-up injected-error',
       'Put a !refused',

@@ -72,6 +72,36 @@ describe('the order', () => {
     expect(found.findings.map(({ outcome }) => outcome.shown.test)).toEqual(['d']);
   });
 
+  it('tries a conditional write in each test, also where they all begin with it', async () => {
+    const test =
+      (key: string, isBuggy = false): PlayedTest =>
+      (fault) => {
+        const isHit = isBuggy && fault?.name.startsWith('Txn') === true;
+        const retry = isHit ? 'Txn lock if free -> condition did not hold\n' : '';
+        return {
+          requests: `Txn lock if free -> condition held\n${retry}Put ${key}`,
+          failure: isHit ? {} : undefined,
+        };
+      };
+
+    const { found } = await searchPlayed({
+      a: test('a'),
+      b: test('b'),
+      c: test('c'),
+      d: test('d', true),
+    });
+
+    expect(found.findings.map(({ outcome }) => outcome.shown.test)).toEqual(['d']);
+  });
+
+  it('searches the parent of a subtest that needs its siblings', async () => {
+    const alone: PlayedTest = () => ({ requests: '', failure: {} });
+
+    const { found } = await searchPlayed({ a: lock, 'a/create': robust('Put x'), 'a/lock': alone });
+
+    expect(found.findings.map(({ outcome }) => outcome.shown.test)).toEqual(['a']);
+  });
+
   it('takes subtests in place of their test', async () => {
     const tests = { a: robust('Put x\nPut y'), 'a/x': robust('Put x'), 'a/y': robust('Put y') };
 
@@ -135,6 +165,41 @@ it('sets aside the tests that cannot be judged, says why, and searches the other
   expect(renderFindings(found, ['played'])).toContain(
     '    red fails without a fault: it is red, or cannot run alone (always wrong)\n',
   );
+});
+
+it('sets aside a test that turns out to be flaky while a failure is repeated', async () => {
+  const late: PlayedTest = (fault, run) => ({
+    requests: 'Put a',
+    failure: fault || run > 4 ? {} : undefined,
+  });
+
+  const { found } = await searchPlayed({ late, b: robust('Put b') });
+
+  expect([asideIn(found), found.findings]).toEqual([['late flaky'], []]);
+});
+
+it('keeps a failure that the retries of a runner did not hide', async () => {
+  const retried: PlayedTest = (...given) => ({
+    ...lock(...given),
+    result: { isRetried: given[0] !== undefined },
+  });
+
+  expect(verdictOf((await searchPlayed({ retried })).found)).toBe('broken');
+});
+
+it('ranks a fault by its first failure, whatever its repeats show', async () => {
+  const wavering: PlayedTest = (fault, run, others) =>
+    fault && run > 5 ? passingUp('Txn lock')(fault, run, others) : lock(fault, run, others);
+
+  expect(verdictOf((await searchPlayed({ wavering })).found)).toBe('broken');
+});
+
+it('is no success where most tests were set aside', async () => {
+  const red: PlayedTest = () => ({ requests: 'Put a', failure: {} });
+
+  const { found } = await searchPlayed({ x: red, y: red, a: robust('Put a\nPut b\nPut c') });
+
+  expect(verdictOf(found)).toBe('untested');
 });
 
 it('shows why a run died before its fault', async () => {
@@ -350,65 +415,87 @@ describe('the time', () => {
 });
 
 describe('before any request has arrived', () => {
-  /** The whole command sends a request once the port is served, or always. */
-  function searchOn(isFree: boolean, { asks = 'at-port', waits = false } = {}) {
-    const state = { hasPort: false, runs: 0, requests: 0, onPort: () => {} };
+  type Setting = {
+    readonly isFree?: boolean;
+    /** Where the tests send their request; the one named `pure` sends none. */
+    readonly asks?: 'at-port' | 'by-variable' | 'never';
+    readonly waits?: boolean;
+    readonly isNamed?: boolean;
+    readonly isWhole?: boolean;
+  };
+
+  function searchOn({
+    isFree = true,
+    asks = 'at-port',
+    waits = false,
+    isNamed = false,
+    isWhole = false,
+  }: Setting) {
+    const state = { hasPort: false, runs: [] as string[], requests: 0, onPort: () => {} };
     const stage: Stage = {
       usualPort: {
         number: 2379,
+        isFree: () => Promise.resolve(isFree),
         take() {
-          state.hasPort = isFree;
+          state.hasPort = isFree && !isNamed;
           state.onPort();
-          return Promise.resolve(isFree);
+          return Promise.resolve(state.hasPort);
         },
+        releaseIfUnused: () => asks !== 'at-port',
       },
       requestsSoFar: () => state.requests,
       async run({ failure, invocation }) {
-        state.runs += 1;
+        const [test = 'whole'] = invocation?.words ?? [];
+        state.runs.push(test);
         if (waits && !state.hasPort) await new Promise<void>((resolve) => (state.onPort = resolve));
-        const isPure = invocation?.words[0] === 'pure';
-        const sends = asks === 'at-port' ? state.hasPort : asks === 'always' && !isPure;
+        const sends =
+          test !== 'pure' && (asks === 'at-port' ? state.hasPort : asks === 'by-variable');
         const run = runOf(sends ? `Put a${failure ? ` !${failure.kind}` : ''}` : '', { failure });
         state.requests = run.seen.length;
         return { ...run, output: [{ at: 0, text: '{"status":"passed"}' }] };
       },
     };
-    const tests = { pure: robust(''), a: robust('') };
-    const whole = asks === 'always' ? {} : { suite: undefined };
+    const tests = { pure: robust(''), a: robust(''), b: robust(''), c: robust(''), d: robust('') };
+    const wishes = { open: () => Promise.resolve(stage), jobs: 4, silenceMs: waits ? 1 : Infinity };
     return {
       state,
-      searched: searchPlayed(tests, {
-        open: () => Promise.resolve(stage),
-        jobs: 4,
-        silenceMs: waits ? 1 : Infinity,
-        ...whole,
-      }),
+      searched: searchPlayed(tests, { ...wishes, ...(isWhole && { suite: undefined }) }),
     };
   }
 
-  it.each([false, true])(
-    'a search takes the usual port, for one job; the tests wait for it: %s',
-    async (waits) => {
-      const { found, said } = await searchOn(true, { waits }).searched;
+  it.each<Setting>([{}, { isWhole: true }, { waits: true }])(
+    'a search takes the usual port, for one job: %j',
+    async (setting) => {
+      const { found, said } = await searchOn(setting).searched;
 
       expect(said).toContain('now also at localhost:2379');
+      expect(said).not.toContain('side by side');
       expect(verdictOf(found)).toBe('survived');
     },
   );
 
-  it('it stops after one run when somebody else has that port', async () => {
-    const { state, searched } = searchOn(false);
-
-    await expect(searched).rejects.toThrow(/port 2379 is taken.*embedded etcd/s);
-    expect(state.runs).toBe(1);
+  it('it gives the port up for more jobs where only the first test was silent', async () => {
+    expect((await searchOn({ asks: 'by-variable' }).searched).said).toContain('jobs side by side');
   });
 
-  it('but not for a first test that needs no server', async () => {
-    expect(verdictOf((await searchOn(false, { asks: 'always' }).searched).found)).toBe('survived');
+  it.each<Setting>([{}, { isWhole: true }, { isNamed: true }])(
+    'it stops after one run when somebody else has that port: %j',
+    async (setting) => {
+      const { state, searched } = searchOn({ ...setting, isFree: false });
+
+      await expect(searched).rejects.toThrow(/port 2379 is taken.*embedded etcd/s);
+      expect(state.runs).toEqual(['whole']);
+    },
+  );
+
+  it('but goes on where the tests reach the cluster in that run', async () => {
+    const { found } = await searchOn({ isFree: false, asks: 'by-variable' }).searched;
+
+    expect(verdictOf(found)).toBe('survived');
   });
 
   it('it names the options when that port does not help', async () => {
-    await expect(searchOn(true, { asks: 'never' }).searched).rejects.toMatchObject({
+    await expect(searchOn({ asks: 'never' }).searched).rejects.toMatchObject({
       message: expect.stringContaining(
         'no request reached the cluster, and the tests passed',
       ) as string,

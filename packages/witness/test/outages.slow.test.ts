@@ -56,6 +56,14 @@ const post = (path: string, body: string, headers = {}): ReturnType<typeof ask> 
   ask(`${url}/v3/${path}`, { method: 'POST', body, headers });
 
 describe('no-leader', () => {
+  it('has not hit a search whose request is served without a leader', async () => {
+    using client = begin('no-leader', 'Get a');
+
+    await client.call('range', { key: 'a', serializable: true });
+
+    expect(witness.seen[0]).not.toHaveProperty('failure');
+  });
+
   it('delays a put, and serves what a member knows by itself', async () => {
     using client = begin('no-leader', 'Put a');
 

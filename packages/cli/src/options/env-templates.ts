@@ -38,6 +38,12 @@ export function needSingleAddress(templates: readonly EnvTemplate[]): boolean {
   return templates.some(({ template }) => placeholdersIn(template).some((one) => one !== 'urls'));
 }
 
+/** The tests would connect to that host at a port of their own choice, where somebody else may listen. */
+export function lacksPort(templates: readonly EnvTemplate[]): boolean {
+  const used = templates.flatMap(({ template }) => placeholdersIn(template));
+  return used.includes('host') && !used.includes('port');
+}
+
 /** `urls` are comma-separated. `port` is that of the single address, which has their scheme. */
 export function fillTemplates(
   templates: readonly EnvTemplate[],

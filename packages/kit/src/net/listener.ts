@@ -27,6 +27,8 @@ export class Listener {
   #handler: ((socket: Socket) => void) | undefined;
   #servers: readonly Server[] = [];
   #binding: Promise<void> | undefined;
+  /** Somebody has connected. */
+  isUsed = false;
   #state: 'open' | 'shut' | 'closed' = 'shut';
 
   private constructor(addresses: readonly ListenAddress[]) {
@@ -91,6 +93,7 @@ export class Listener {
   }
 
   #accept(socket: Socket): void {
+    this.isUsed = true;
     if (this.#handler === undefined) this.#waiting.add(socket);
     else this.#handler(socket);
   }

@@ -8,7 +8,8 @@ import type { Signs } from '../runs/protocol.js';
 /** A connection that ends carries no text, so clients find their own words for it. */
 const connectionErrors = [
   injectedMark,
-  'unavailable',
+  // The status of gRPC, and not every use of the word.
+  '(14|code =|statuscode\\.|status:|:|service) ?unavailable\\b|^unavailable:|grpcunavailable',
   'econnre(set|fused)',
   'epipe|broken pipe',
   'connection ?(was )?(reset|refused|closed|aborted|failed|dropped|error|lost)',

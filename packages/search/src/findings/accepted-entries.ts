@@ -1,5 +1,6 @@
 // Which failed runs an entry of corral-try.json accepts.
 import { classOf } from '@corral/witness';
+import { formerKinds } from '../etcd/former-kinds.js';
 import { masked } from '../plan/shapes.js';
 import { failedTests } from '../runners/output.js';
 import { hitOf, linesOf } from '../runs/attempt.js';
@@ -35,16 +36,22 @@ export function faultOf({ failure, shown }: Outcome): AcceptedFault {
 
 export function isAcceptedIn(accepted: ReadonlySet<string>, outcome: Outcome): boolean {
   if (accepted.has(entryOf(faultOf(outcome)))) return true;
-  return [...accepted].some((entry) => hasId(entry, outcome) || hasTestsAndClass(entry, outcome));
+  const entries = [...accepted];
+  if (entries.some((entry) => hasTestsAndClass(entry, outcome))) return true;
+  // Where the file says which tests fail at this request, an id must not accept it in others.
+  const hit = hitOf(outcome.shown);
+  const namesTests =
+    hit !== undefined && entries.some((entry) => entry.endsWith(`: ${classOf(hit)}`));
+  if (namesTests && outcome.shown.test !== undefined) return false;
+  return entries.some((entry) => hasId(entry, outcome));
 }
 
 /** Version 1: `NAME#COUNT=KIND`, counted in the whole command, of which one test sends a part. */
 function hasId(entry: string, { failure, shown }: Outcome): boolean {
   const [, name, count, kind = ''] = /^(.*)#(\d+)=([a-z-]+)$/s.exec(entry) ?? [];
   if (name === undefined) return false;
-  const [wanted] = idOf(failure).split('=').slice(-1);
-  // What was `no-leader` then is now called `unavailable`.
-  const isKind = kind === wanted || (kind === 'no-leader' && wanted === 'unavailable');
+  const wanted = idOf(failure).replace(/^.*=/s, '');
+  const isKind = kind === wanted || kind === formerKinds[wanted];
   if (shown.test === undefined) {
     return isKind && name === failure.name && Number(count) === failure.count;
   }

@@ -28,6 +28,8 @@ export type Untried = Failure & { readonly test?: string | undefined };
 export type Coverage = {
   /** Undefined where the whole command is the unit. */
   readonly runner: string | undefined;
+  /** The tests and faults are those of one shard. */
+  readonly isShard: boolean;
   readonly tests: number;
   /** They were hit by a fault. */
   readonly faulted: number;

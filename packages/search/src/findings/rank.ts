@@ -87,15 +87,22 @@ function rankOf(shown: Attempt, reading: Reading, promise: string | undefined): 
   const kind = shown.result?.failure?.kind;
   if (harm !== undefined && !isReported) return rankingBy(harm.evidence, harm.said);
   const isUnretried = nature === 'error' && !isRetried;
+  if (harm?.evidence === 'own-write') {
+    return rankingBy(
+      'unexplained',
+      'a retry met its own first attempt, but the failure sounds like the injected error',
+    );
+  }
   const isSingle = nature === 'error' && shown.failure?.times === undefined;
   if (promise !== undefined && (reading.hasGivenUp === true || (isSingle && isReported))) {
     return rankingBy('gave-up', `The application gave up at this request, although ${promise}.`);
   }
-  // A test that waits for a thread or a goroutine hangs when that has ended with the error.
+  if (isReported) return passedUp;
   const isHung = shown.isHung && kind === undefined;
-  if (isReported || (isLogged && (isUnretried || (isHung && !isRetried)))) {
-    if (isReported || promise === undefined) return passedUp;
-  }
+  // Without a failed assertion to read, the log has to do: a test hangs when a thread of it has ended with the error.
+  const isUnread = shown.result?.failure?.file === undefined;
+  const hasEndedWithIt = isLogged && isUnread && (isUnretried || (isHung && !isRetried));
+  if (hasEndedWithIt && promise === undefined) return passedUp;
   if (isHung) return rankingBy('hung', 'The application hung, and reported no error to the test.');
   if (hasCrashedOutsideTest(linesOf(shown)) || (kind === 'crash' && !isUnretried)) {
     return rankingBy('crashed', 'The application crashed, and not with the injected error.');
@@ -110,8 +117,6 @@ function rankOf(shown: Attempt, reading: Reading, promise: string | undefined): 
     const said = `The test failed, and not with the injected error. Otherwise ${promise}.`;
     return rankingBy('wrong-result', said);
   }
-  // An exception of the application's own making, right after a request that nobody retried.
-  if (isUnretried && kind === 'error') return passedUp;
   return rankingBy(
     'unexplained',
     reading.excuse ?? 'the test failed, and not with the injected error',

@@ -44,9 +44,8 @@ function doubtIn(found: Findings, clear: number): string | undefined {
   // Where nobody could come first, there was nothing to survive.
   const gone = missed.filter(({ failure }) => failure.kind !== 'overtaken');
   const faults = unclearIn(found) + gone.length + untried.length;
-  const lost = coverage?.setAside.filter(({ reason }) => reason !== 'skipped') ?? [];
-  const tests = (coverage?.unrun.length ?? 0) + lost.length;
-  if (faults + tests <= clear) return undefined;
+  const tests = unknownTestsIn(found);
+  if (faults <= clear && tests <= (coverage?.faulted ?? 0)) return undefined;
   const more = tests === 0 ? '' : `, and nothing is known of ${counted(tests, 'test')}`;
   return `Too little was tried: no finding in ${clear} of ${clear + faults} faults${more}`;
 }
@@ -57,7 +56,7 @@ function calmIn(found: Findings, clear: number): string {
   if (known > 0) return `No new finding: the tests fail with ${counted(known, 'accepted fault')}`;
   const all =
     clear + unclearIn(found) + missed.length + untried.length + similar.length + ofTest.length;
-  const isWhole = clear === all && (found.coverage?.unrun.length ?? 0) === 0;
+  const isWhole = clear === all && unknownTestsIn(found) === 0;
   const were = clear === 1 ? 'was' : 'were';
   const tried = `the ${counted(clear, 'fault')} that ${were} tried${clear < all ? `, of ${all}` : ''}`;
   const which = isWhole ? (all === 1 ? 'the fault' : `all ${all} faults`) : tried;
@@ -69,6 +68,9 @@ function whyNothing(found: Findings): string {
   const { missed, coverage } = found;
   if (unclearIn(found) > 0) return 'No fault gave a clear result';
   if (missed.length === 0) {
+    const isDone = coverage?.unrun.length === 0 && found.untried.length === 0;
+    if (coverage?.isShard === true && isDone)
+      return 'No fault falls to this shard: use fewer shards';
     const isCut = coverage !== undefined && coverage.unrun.length === coverage.tests;
     return `No fault was tried${isCut ? ': the time was over before the first run had ended' : ''}`;
   }
@@ -79,6 +81,11 @@ function whyNothing(found: Findings): string {
     return 'Nothing was tried: the tests failed before the fault';
   }
   return `Your application did not send the request${missed.length === 1 ? '' : 's'}, so nothing was tried`;
+}
+
+function unknownTestsIn({ coverage }: Findings): number {
+  const lost = coverage?.setAside.filter(({ reason }) => reason !== 'skipped' && reason !== 'racy');
+  return (coverage?.unrun.length ?? 0) + (lost?.length ?? 0);
 }
 
 /** The others are to review. */

@@ -106,12 +106,13 @@ export class Plan {
   }
 
   /** The fault has had its run. */
-  done(target: Target): void {
+  done(target: Target, hasReachedRequest: boolean): void {
     const { subject, planned } = target;
     this.drop(target);
     this.#shapes.set(planned.shape, (this.#shapes.get(planned.shape) ?? 0) + 1);
     this.#begun.set(subject, (this.#begun.get(subject) ?? 0) + 1);
-    if (this.#isCommon(target)) this.#sharedTried.add(sharedKey(planned.failure));
+    if (hasReachedRequest && this.#isCommon(target))
+      this.#sharedTried.add(sharedKey(planned.failure));
   }
 
   /** The faults that a complete search would still try; one at a shared request counts once. */
@@ -142,7 +143,9 @@ export class Plan {
 
   /** It would be the same in every test: at a shared request, or before any request. */
   #isCommon({ subject, planned }: Target): boolean {
-    const { request, failure } = planned;
+    const { request, failure, tier } = planned;
+    // The most promising faults are worth a run in every test: a bug may show in one alone.
+    if (tier === 0) return false;
     if (failure.name !== '') return request !== undefined && this.#shared.has(request);
     const [first] = subject.requests;
     return first !== undefined && this.#shared.has(first);

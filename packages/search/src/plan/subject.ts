@@ -45,6 +45,10 @@ export type Trial = {
 export class Subject {
   /** Undefined for the whole command. */
   readonly test: Test | undefined;
+  /** The test whose subtest it is, if that passes. */
+  parent: Test | undefined;
+  /** Its subtests do not take its place. */
+  isUndivided = false;
   /** Those that its faults are planned from, passed or not. */
   readonly baselines: Attempt[] = [];
   readonly plain: PlainRuns = { tries: 0, failed: 0 };

@@ -32,8 +32,9 @@ export function writeJunit(
   const cases = casesOf(found, { command, options, variables });
   const count = (element: Case['element']): number =>
     cases.filter((one) => one.element === element).length;
-  // GitLab keeps one case of each class and name, also of several files.
-  const className = escape(['corral try', ...options, '--', ...command].join(' '));
+  // GitLab keeps one case of each class and name, also of several files, whose commands may be the same.
+  const file = `(${path.split('/').slice(-2).join('/')})`;
+  const className = escape(['corral try', ...options, '--', ...command, file].join(' '));
   const counts = `tests="${cases.length}" failures="${count('failure')}" skipped="${count('skipped')}" errors="${count('error')}"`;
   writeFileSync(
     path,

@@ -28,7 +28,7 @@ export type Workbench = {
   /** Runs something that executes the user's code, such as a listing. It counts against `--time`. */
   exec(invocation: Invocation): Promise<Exit>;
   /** Runs a build step, which does not count against `--time`. */
-  compile(invocation: Invocation): Promise<Exit>;
+  compile(invocation: Invocation, options?: { readonly mayWaitForServer?: boolean }): Promise<Exit>;
 };
 
 export type Runner = {

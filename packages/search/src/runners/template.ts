@@ -9,7 +9,7 @@ const testPlaceholder = '{test}';
 const testVariable = 'CORRAL_TEST';
 const shellName = /^(ba|da|a|k|mk|z)?sh$/;
 /** After these, a name could be parsed again as code, or quotes follow other rules. */
-const indirection = /\b(eval|ssh|su|trap)\b|sh\s+-\w*c|\$[('[]|\(\(|`|<<|(^|\s)#/;
+const indirection = /\b(eval|ssh|su|trap)\b|sh(\s+-\S+)*\s+-\w*c|\$[('[]|\(\(|`|<<|(^|\s)#/;
 
 /** Recognizes every command: one without a placeholder can read the name from $CORRAL_TEST. */
 export function templateRunner(listCommand: string): Runner {

@@ -63,12 +63,17 @@ export function retryOf(hit: Seen, { seen, baseline }: Attempt): Seen | undefine
     ({ text, client, process }) =>
       text === hit.text && (isGone ? process === hit.process : client === hit.client),
   );
-  const isPlanned = again !== undefined && baseline && isCleanUp(again, seen, baseline.seen);
+  const isPlanned = again !== undefined && baseline && isCleanUp(again, hit, seen, baseline.seen);
   return isPlanned === true ? undefined : again;
 }
 
 /** From this request on the run ends as the baseline does, and it has not sent the request more often. */
-function isCleanUp(request: Seen, seen: readonly Seen[], usual: readonly Seen[]): boolean {
+function isCleanUp(
+  request: Seen,
+  hit: Seen,
+  seen: readonly Seen[],
+  usual: readonly Seen[],
+): boolean {
   const countIn = (run: readonly Seen[]): number =>
     run.filter(({ name }) => name === request.name).length;
   const end = seen.slice(seen.indexOf(request));
@@ -76,15 +81,10 @@ function isCleanUp(request: Seen, seen: readonly Seen[], usual: readonly Seen[])
     countIn(seen) <= countIn(usual) &&
     end.every(({ name, answer }, i) => {
       const other = usual.at(i - end.length);
-      return name === other?.name && (i > 0 || isSameOutcome(answer, other.answer));
+      // Another response than usual may come from what the first attempt has written.
+      return name === other?.name && (i > 0 || answer === other.answer || !hit.wrote?.length);
     })
   );
-}
-
-/** A clean-up finds fewer keys after a test that ended early. */
-function isSameOutcome(one: string | undefined, other: string | undefined): boolean {
-  const isCount = (answer = ''): boolean => /\bkeys?\b|^(found|deleted)$/.test(answer);
-  return one === other || (isCount(one) && isCount(other));
 }
 
 /** The first request after `hit` that has written one of its keys. */

@@ -13,7 +13,7 @@ export type Outcome = {
   readonly plainFailed: number;
   /** With the runs that the search has begun with. */
   readonly plainTries: number;
-  /** The last one that failed, else the last one. */
+  /** The first run, by which it is ranked. */
   readonly shown: Attempt;
   /** The request belongs to the set-up or clean-up that the tests share. */
   readonly isShared?: boolean;
@@ -35,6 +35,8 @@ export type PlainRuns = {
   failed: number;
   /** The last one that passed, to compare with. Its requests have the names of those with a failure. */
   shown?: Attempt;
+  /** The last one that failed while a fault was repeated. */
+  failing?: Attempt;
 };
 
 /** The outcome of the first run with a fault. A failure is `unclear` until `confirm` has repeated it. */
@@ -54,11 +56,11 @@ export async function confirm(
   run: (failure?: Failure) => Promise<Attempt | undefined>,
   plain: PlainRuns,
 ): Promise<Outcome> {
-  let { failed, tries, shown } = before;
+  let { failed, tries } = before;
   /** Its own baseline runs: what passed before may fail in each run since. */
   const since = { tries: 0, failed: 0 };
   const outcome = (verdict: Outcome['verdict']): Outcome => {
-    return { ...before, verdict, failed, tries, shown, ...baselineCounts(plain) };
+    return { ...before, verdict, failed, tries, ...baselineCounts(plain) };
   };
   for (let missed = 0; missed < triesMost;) {
     if (since.tries > 0) {
@@ -80,10 +82,10 @@ export async function confirm(
         runs.failed += failing;
       }
       if (failing === 0) plain.shown = attempt;
+      else plain.failing = attempt;
     } else if (isReached(attempt)) {
       tries += 1;
       failed += failing;
-      if (failing === 1) shown = attempt;
     } else missed += 1;
   }
   return outcome('unclear');

@@ -21,8 +21,7 @@ export class FirstContact implements Stage {
   #silentMs = 0;
   #hasAdvised = false;
   #taking: Promise<boolean> | undefined;
-  /** Undefined until somebody has asked for the usual port. */
-  #hasPort: boolean | undefined;
+  #hasPort = false;
 
   constructor(stage: Stage, options: Options) {
     this.#stage = stage;
@@ -33,9 +32,10 @@ export class FirstContact implements Stage {
     return this.#isMade;
   }
 
-  /** It leads to this stage alone. */
-  get hasPort(): boolean {
-    return this.#hasPort === true;
+  /** The usual port leads to this stage alone. False if the tests use it; otherwise it is given up. */
+  allowsMoreStages(): boolean {
+    if (this.#hasPort && this.#stage.usualPort?.releaseIfUnused() === true) this.#hasPort = false;
+    return !this.#hasPort;
   }
 
   /** The user has heard that no request arrives. */
@@ -45,22 +45,23 @@ export class FirstContact implements Stage {
 
   /** Throws ClusterError E_FAILED when no request arrives, and somebody else has the usual port. */
   async run(options: RunOptions): Promise<Ran> {
-    const hadPort = this.hasPort;
-    const ran = await this.#listen(options);
-    if (hadPort || options.signal?.aborted === true) return ran;
-    if (this.#isMade) return { ...ran, isToRepeat: this.hasPort && ran.code !== 0 };
-    if (this.#stage.usualPort === undefined) return ran;
-    if (await this.takePort()) return { ...ran, isToRepeat: true };
-    // One test may well need no server. The command as the user typed it decides, and ends at its first request.
-    if (options.invocation !== undefined) {
+    if (this.#isMade) return this.#stage.run(options);
+    const isOver = (): boolean => options.signal?.aborted === true;
+    if (options.invocation !== undefined && (await this.#isPortForeign())) {
+      // A single test may need no server, so the one run that is allowed is the command as the user typed it.
       const heard = new AbortController();
       const signal = AbortSignal.any([heard.signal, ...(options.signal ? [options.signal] : [])]);
-      await this.#listen({ signal }, () => heard.abort());
+      const whole = await this.#listen({ signal, limitMs: Infinity }, () => heard.abort());
+      if (!this.isMade && !isOver()) throw this.#portIsForeign();
+      return { ...whole, isToRepeat: true };
     }
-    if (this.isMade) return ran;
-    throw this.unreached(
-      `, and port ${this.#stage.usualPort.number} is taken. Your tests may be using the server there, and deleting its keys, so Corral does not run them again`,
-    );
+    const hadPort = this.#hasPort;
+    const ran = await this.#listen(options);
+    if (hadPort || isOver()) return ran;
+    if (this.isMade) return { ...ran, isToRepeat: this.#hasPort && ran.code !== 0 };
+    if (await this.takePort()) return { ...ran, isToRepeat: true };
+    if (await this.#isPortForeign()) throw this.#portIsForeign();
+    return ran;
   }
 
   /** For a listing, which needs no server unless it waits for one. */
@@ -88,7 +89,7 @@ export class FirstContact implements Stage {
     if (this.#isMade) return this.#stage.run(options);
     let last = systemClock.now();
     const look = (): void => {
-      if ((this.#stage.requestsSoFar?.() ?? 0) > 0) this.#isMade = true;
+      if (this.#hasRequests()) this.#isMade = true;
       const now = systemClock.now();
       this.#silentMs += now - last;
       last = now;
@@ -97,24 +98,42 @@ export class FirstContact implements Stage {
       if (this.#silentMs < patienceMs) return;
       // The run's own call of takePort reports an error.
       this.takePort().catch(() => undefined);
-      const isTaken = this.#hasPort === false && this.#stage.usualPort !== undefined;
-      if (isTaken || this.#silentMs >= 2 * patienceMs) this.advise();
+      if (this.#silentMs >= 2 * patienceMs) this.advise();
     };
     const timer = systemClock.every(pollMs, look);
     const ran = await this.#stage.run(options).finally(() => timer.cancel());
-    if (ran.seen.length > 0 || (this.#stage.requestsSoFar?.() ?? 0) > 0) this.#isMade = true;
+    if (ran.seen.length > 0 || this.#hasRequests()) this.#isMade = true;
     this.#silentMs += systemClock.now() - last;
     return ran;
   }
 
-  /** False where there is none, or somebody else has it. */
+  #hasRequests(): boolean {
+    try {
+      return (this.#stage.requestsSoFar?.() ?? 0) > 0;
+    } catch {
+      // The proxy has broken down at a request, and the run reports that.
+      return true;
+    }
+  }
+
+  async #isPortForeign(): Promise<boolean> {
+    return (await this.#stage.usualPort?.isFree()) === false;
+  }
+
+  #portIsForeign(): ClusterError {
+    return this.unreached(
+      `, and port ${this.#stage.usualPort?.number} is taken. Your tests may be using the server there, and deleting its keys, so Corral does not run them again`,
+    );
+  }
+
+  /** False where the stage cannot. */
   takePort(): Promise<boolean> {
     const { usualPort } = this.#stage;
     this.#taking ??= (usualPort?.take() ?? Promise.resolve(false)).then((isTaken) => {
       this.#hasPort = isTaken;
       if (isTaken) {
         this.#options.say(
-          `no request arrived, so the cluster is now also at localhost:${usualPort?.number}, for one job at a time\n`,
+          `no request arrived, so the cluster is now also at localhost:${usualPort?.number}\n`,
         );
       }
       return isTaken;

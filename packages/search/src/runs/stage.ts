@@ -16,14 +16,18 @@ export interface Stage {
   run(options: RunOptions): Promise<Ran>;
   /** How many requests the present run has sent, those that cannot fail included. */
   requestsSoFar?(): number;
-  /** Where clients look for the server when nobody tells them. Undefined when the user has named an address. */
+  /** Where clients look for the server when nobody tells them. */
   readonly usualPort?: UsualPort | undefined;
 }
 
 export interface UsualPort {
   readonly number: number;
-  /** Serves the cluster there from now on, also during a run. False when the port is taken. */
+  /** No other program has it. */
+  isFree(): Promise<boolean>;
+  /** Serves the cluster there from now on, also during a run. False if it is taken, or the user has named an address. */
   take(): Promise<boolean>;
+  /** Undoes `take`; false if somebody has connected there. */
+  releaseIfUnused(): boolean;
 }
 
 export type RunOptions = {

@@ -37,6 +37,7 @@ export async function takeBaselines(
   if (subject.passed.length === 0) {
     if (failed === undefined || session.deadline.isOver) return false;
     subject.aside = { reason: 'fails-alone', shown: failed };
+    restoreParent(session, subject);
     return true;
   }
   subject.isRacy = failed !== undefined;
@@ -75,11 +76,23 @@ function splitIntoSubtests({ wishes, plan }: Session, subject: Subject, run: Att
   const wanted = wishes.suite?.test;
   const subtests = (run.result?.subtests ?? []).filter(({ id }) => id !== test?.id);
   if (test === undefined || test.id === wanted) return false;
-  if (wanted === undefined && subtests.length === 0) return false;
+  if (subject.isUndivided || (subtests.length === 0 && (wanted === undefined || !isPassed(run))))
+    return false;
   const tests = wanted === undefined ? subtests : named(wanted, subtests);
   plan.remove(subject);
-  plan.add(tests.map((one) => new Subject(one, wishes.protocol)));
+  const parent = wanted === undefined && isPassed(run) ? test : undefined;
+  plan.add(tests.map((one) => Object.assign(new Subject(one, wishes.protocol), { parent })));
   return true;
+}
+
+/** A subtest that needs its siblings is searched as a part of its parent. */
+function restoreParent({ wishes, plan }: Session, { parent }: Subject): void {
+  if (parent === undefined || plan.subjects.some(({ test }) => test === parent)) return;
+  plan.add([Object.assign(new Subject(parent, wishes.protocol), { isUndivided: true })]);
+}
+
+function isPassed({ code, result }: Attempt): boolean {
+  return code === 0 && result?.status === 'passed';
 }
 
 function unfitBy({ result, code, isHung, test }: Attempt): Aside['reason'] | undefined {

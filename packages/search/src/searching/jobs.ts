@@ -10,7 +10,7 @@ import { nameOf } from './session.js';
 import type { Session } from './session.js';
 import { nextStep } from './steps.js';
 import type { Step } from './steps.js';
-import { confirmTrial, tryFault } from './trials.js';
+import { confirmTrial, setAsideIfFlaky, tryFault } from './trials.js';
 
 export class Jobs {
   /** Each ended the search on one stage. */
@@ -84,6 +84,7 @@ export class Jobs {
         await confirmTrial(session, stage, subject, step.trial);
         this.#provingMs += systemClock.now() - begun;
         if (!session.deadline.isOver) say(lineOfTrial(session, subject, step.trial));
+        if (setAsideIfFlaky(session, subject)) say(lineOfBaseline(session, subject));
       }
       return true;
     } catch (error) {
@@ -118,10 +119,9 @@ export class Jobs {
   /** The first fault does not wait for more clusters. */
   #shouldWiden(): boolean {
     const { wishes, plan } = this.#session;
-    const hasFixedAddress = this.#first.hasPort || this.#session.isSerial;
-    if (this.#isWidened || wishes.jobs === 1 || hasFixedAddress) return false;
+    if (this.#isWidened || wishes.jobs === 1 || this.#session.isSerial) return false;
     const hasWork = plan.waiting.length + plan.left().length > 1;
-    return this.count === 1 && this.#hasTrials && hasWork;
+    return this.count === 1 && this.#hasTrials && hasWork && this.#first.allowsMoreStages();
   }
 
   /** Runs one test on all stages at once, where it meets itself at any fixed port or file. Gives the stages to use. */

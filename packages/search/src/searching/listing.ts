@@ -80,10 +80,12 @@ function executorsOf({ signal, say }: WholeSearch, { stage, contact, deadline }:
       hasFailed ||= exit.code !== 0;
       return exit;
     },
-    compile(invocation: Invocation): Promise<Exit> {
+    compile(invocation: Invocation, { mayWaitForServer = false } = {}): Promise<Exit> {
       if (!hasSaid) say('compiling, which does not count against --time\n');
       hasSaid = true;
-      return deadline.without(() => exec(stage, invocation, signal));
+      return deadline.without(() =>
+        exec(mayWaitForServer ? contact.forListing : stage, invocation, signal),
+      );
     },
   };
 }

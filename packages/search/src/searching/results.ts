@@ -25,7 +25,7 @@ export function resultsOf(session: Session, jobs: Jobs, runner: string | undefin
 }
 
 function coverageOf(
-  { plan, deadline }: Session,
+  { plan, deadline, wishes }: Session,
   jobs: Jobs,
   left: readonly Target[],
   runner: string | undefined,
@@ -51,6 +51,7 @@ function coverageOf(
   const { spentMs } = deadline;
   return {
     runner,
+    isShard: (wishes.shard?.count ?? 1) > 1,
     tests: subjects.length,
     faulted: subjects.filter(isFaulted).length,
     idle: known.filter(isIdle).length,

@@ -40,8 +40,8 @@ export async function tryFault(
     shown = await run(failure);
   }
   if (shown === undefined) return undefined;
-  if (shown.result?.isRetried === true) {
-    // Its runner has hidden failures before, or will.
+  if (shown.result?.isRetried === true && shown.code === 0) {
+    // The test failed, and its runner has hidden why.
     subject.aside = { reason: 'retried', shown };
     return undefined;
   }
@@ -49,7 +49,7 @@ export async function tryFault(
   if (isUntouched(shown) && hasLearnedFrom(session, subject, shown)) return undefined;
   const trial = { outcome: outcomeOf(failure, shown, subject.plain), planned, vocabulary };
   subject.trials.push(trial);
-  session.plan.done(target);
+  session.plan.done(target, !hasDied(shown));
   const pair = session.wishes.only.length > 0 ? undefined : pairOf(trial.outcome);
   if (pair !== undefined) subject.planned.push(subject.toPlanned(pair, 'pair', planned.tier));
   const deaths = subject.trials.filter(({ outcome }) => hasDied(outcome.shown));
@@ -69,6 +69,15 @@ export async function confirmTrial(
   const run = await runnerFor(session, stage, subject, outcome.failure, order);
   if (run !== 'of-test') trial.outcome = await confirm(outcome, run, subject.plain);
   trial.confirmedAt = subject.plain.failed;
+}
+
+/** True if that is news. A single test keeps its faults: `confirm` allows for its flakiness. */
+export function setAsideIfFlaky({ plan }: Session, subject: Subject): boolean {
+  const { failing } = subject.plain;
+  const isKnown = subject.aside !== undefined || subject.isRacy;
+  if (failing === undefined || isKnown || plan.subjects.length === 1) return false;
+  subject.aside = { reason: 'flaky', shown: failing };
+  return true;
 }
 
 function hasDied(run: Attempt): boolean {

@@ -39,7 +39,7 @@ export function runOf(
       keys,
       ...(client === undefined ? {} : { client }),
       ...(failure === undefined ? {} : { failure: failure as FailureKind }),
-      ...(sort === 'write' && { wrote: keys }),
+      ...(sort === 'write' && failure !== 'refused' && { wrote: keys }),
     };
   });
   const ended = {

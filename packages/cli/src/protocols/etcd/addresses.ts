@@ -1,9 +1,15 @@
 // Where the command looks for etcd, as `--port` and `--env` say.
 import { freePort } from '@corral/witness';
 import type { Environment } from '../../context/proxies.js';
-import { fillTemplates, needSingleAddress, readEnvTemplates } from '../../options/env-templates.js';
+import {
+  fillTemplates,
+  lacksPort,
+  needSingleAddress,
+  readEnvTemplates,
+} from '../../options/env-templates.js';
 import type { EnvTemplate } from '../../options/env-templates.js';
 import { readPorts } from '../../options/ports.js';
+import { UsageError } from '../../render/error.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 
 export type Addresses = {
@@ -15,6 +21,11 @@ export type Addresses = {
 /** For one cluster: without `--port`, each gets a free port where a template needs one. Throws UsageError. */
 export async function chooseAddresses({ port, env }: BootFlags): Promise<Addresses> {
   const templates = readEnvTemplates(env);
+  if (port === undefined && lacksPort(templates)) {
+    throw new UsageError(
+      '--env: {host} does not tell your tests the port. Set another variable from {port}, or add the one that they use, such as --port 2379',
+    );
+  }
   const ports = readPorts(port) ?? (needSingleAddress(templates) ? [await freePort()] : []);
   return { ports, templates };
 }

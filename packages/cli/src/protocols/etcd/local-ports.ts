@@ -5,6 +5,7 @@ import type { Witness } from '@corral/witness';
 
 export class LocalPorts {
   readonly #listeners = new Map<number, Listener>();
+  readonly #yielded = new Set<number>();
   #serve: ((listener: Listener) => void) | undefined;
   #adding: Promise<unknown> = Promise.resolve();
   #isClosed = false;
@@ -39,13 +40,36 @@ export class LocalPorts {
     return added;
   }
 
-  /** Until `reopen`. */
+  /** Ours, or nobody's. It is only bound for a moment: nothing is sent to it. */
+  isFree(port: number): Promise<boolean> {
+    const probed = this.#adding
+      .then(async () => void (this.#listeners.has(port) || (await takeLocalPort(port)).close()))
+      .then(
+        () => true,
+        () => false,
+      );
+    this.#adding = probed;
+    return probed;
+  }
+
+  /** False for a port at which somebody has connected. */
+  releaseIfUnused(port: number): boolean {
+    if (this.#listeners.get(port)?.isUsed === true) return false;
+    this.yield(port);
+    this.#yielded.delete(port);
+    return true;
+  }
+
+  /** Until `reopen`. The listener is closed for good, or the end of an outage would take the port back. */
   yield(port: number): void {
-    this.#listeners.get(port)?.shut();
+    this.#listeners.get(port)?.close();
+    if (this.#listeners.delete(port)) this.#yielded.add(port);
   }
 
   /** An outage gives them up for a while. No run may begin if one was lost. Throws ClusterError E_PORT_TAKEN. */
   async reopen(): Promise<void> {
+    for (const port of this.#yielded) await this.#add(port);
+    this.#yielded.clear();
     for (const [port, listener] of this.#listeners) {
       await listener.reopen().catch((error: unknown) => {
         throw localPortError(port, error);

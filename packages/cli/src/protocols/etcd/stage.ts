@@ -4,6 +4,7 @@ import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Attempt, RunOptions, UsualPort } from '@corral/search';
 import { FaithfulProxy, Witness } from '@corral/witness';
+import { hasAddress } from '../../options/env-templates.js';
 import { membersOf } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 import { runUnderTest } from '../../temporary-cluster/stage.js';
@@ -37,7 +38,7 @@ type EtcdStageOptions = StageOptions & {
 };
 
 export class EtcdStage implements OpenStage {
-  readonly usualPort: UsualPort | undefined;
+  readonly usualPort: UsualPort;
   readonly #options: EtcdStageOptions;
   readonly #addresses: Addresses;
   /** They outlive a cluster that has to be replaced. */
@@ -58,12 +59,13 @@ export class EtcdStage implements OpenStage {
     this.#addresses = addresses;
     this.#ports = ports;
     this.#parts = parts;
-    const isNamed =
-      options.flags.port !== undefined ||
-      (options.flags.env ?? []).some((one) => /\{(urls?|port)\}/.test(one));
-    this.usualPort = isNamed
-      ? undefined
-      : { number: etcdPort, take: () => ports.tryToAdd(etcdPort) };
+    const isNamed = addresses.ports.length > 0 || addresses.templates.some(hasAddress);
+    this.usualPort = {
+      number: etcdPort,
+      isFree: () => ports.isFree(etcdPort),
+      take: () => (isNamed ? Promise.resolve(false) : ports.tryToAdd(etcdPort)),
+      releaseIfUnused: () => ports.releaseIfUnused(etcdPort),
+    };
   }
 
   static async open(options: EtcdStageOptions): Promise<EtcdStage> {
@@ -115,7 +117,7 @@ export class EtcdStage implements OpenStage {
     if (this.#isPreparing) return 0;
     const { witness, side, shim } = this.#parts;
     // A suite that has started its own etcd has found a store, even before it sends anything.
-    return Math.max(witness.seen.length, witness.connections, shim.proxied) + side.connections;
+    return Math.max(witness.connections, shim.proxied) + side.connections;
   }
 
   /** Brings back the state after a boot, but for hidden keys and users of the v2 API. */

@@ -40,7 +40,7 @@ export function localPortError(port: number, cause: unknown): ClusterError {
       details: { port, pid: holder?.pid },
       remedies: [
         holder === undefined ? 'free the port' : `stop pid ${holder.pid}`,
-        'use another port with --port',
+        'use another port with --port; a stopped cluster takes it by corral up NAME --port N',
       ],
     },
   );

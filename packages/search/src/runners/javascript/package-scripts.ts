@@ -89,7 +89,8 @@ async function build(
     words: ['sh', '-c', script],
     ...(stdoutFile === undefined ? {} : { stdoutFile }),
   };
-  const { code, lines } = await bench.compile(within({ ...step, preloads: [] }, invocation));
+  const plain = within({ ...step, preloads: [] }, invocation);
+  const { code, lines } = await bench.compile(plain, { mayWaitForServer: true });
   if (code === 0) return;
   const reason = `"${script}", which runs before the tests, exited with ${code}`;
   throw new CannotList([reason, ...lines.slice(-8)].join('\n'));

@@ -26,6 +26,7 @@ export class EtcdRun extends Run {
   readonly leases: Leases;
   readonly restart: Restart;
   readonly #store: Store;
+  readonly #isSearched: boolean;
   readonly #losses: LeaseLosses | undefined;
   readonly #election: Election;
   readonly #numbers = new WeakMap<Connection, number>();
@@ -38,6 +39,7 @@ export class EtcdRun extends Run {
     this.#losses = expires ? new LeaseLosses() : undefined;
     this.#store = store;
     this.leases = new Leases(store);
+    this.#isSearched = run.failure !== undefined;
     this.restart = new Restart(clock);
     this.#election = new Election(clock);
   }
@@ -131,6 +133,8 @@ export class EtcdRun extends Run {
 
   #withoutLeader(entry: Entry, { need, asker }: EtcdRequest): Verdict | undefined {
     const verdict = this.#election.verdictOn(need, asker.connection.url);
+    // A search counts only requests that feel it; `lasting` marks those that follow.
+    if (verdict === undefined && this.#isSearched) delete entry.failure;
     if (verdict?.error !== undefined) {
       void Promise.resolve(verdict.ready).then(() => this.settled(entry));
     }

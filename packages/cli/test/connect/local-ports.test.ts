@@ -1,0 +1,29 @@
+// The ports that a search holds, and gives up for a suite's own etcd.
+import { Listener, localhostAt } from '@corral/kit';
+import { freePort } from '@corral/witness';
+import type { Witness } from '@corral/witness';
+import { expect, it, onTestFinished } from 'vitest';
+import { chooseAddresses } from '../../src/protocols/etcd/addresses.js';
+import { LocalPorts } from '../../src/protocols/etcd/local-ports.js';
+
+it('the end of an outage does not take back a port that was yielded; the next run does', async () => {
+  const port = await freePort();
+  const ports = await LocalPorts.take([port]);
+  onTestFinished(() => ports.close());
+  const served: Listener[] = [];
+  ports.leadTo({ serve: (listener: Listener) => void served.push(listener) } as unknown as Witness);
+
+  ports.yield(port);
+  await served[0]!.reopen();
+  const suites = await Listener.open(localhostAt(port));
+  expect(await ports.isFree(port)).toBe(false);
+  suites.close();
+  await ports.reopen();
+
+  expect(served).toHaveLength(2);
+  await expect(Listener.open(localhostAt(port))).rejects.toThrow('EADDRINUSE');
+});
+
+it('refuses a host without a port, at which the tests might find another etcd', async () => {
+  await expect(chooseAddresses({ env: ['ETCD_HOST={host}'] })).rejects.toThrow('--port 2379');
+});
