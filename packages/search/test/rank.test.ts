@@ -17,7 +17,7 @@ const retried = 'Put a !refused\nPut a -> taken';
 /** So many faults at writes of an application were survived, of ten. */
 function others(survived: number, request = 'Put'): readonly Outcome[] {
   return Array.from({ length: 10 }, (_, i) => ({
-    ...brokenBy(runOf(`${request} other/${i} !answer-lost`)),
+    ...brokenBy(runOf(`${request} other/${i} !answer-lost\n${request} other/${i}`)),
     verdict: i < survived ? 'survived' : 'unclear',
   }));
 }
@@ -79,6 +79,7 @@ describe('in a library that passes errors up', () => {
       said('panic: nil', '\t/shop/store_test.go:3'),
     ],
     ['to-review unexplained', 'Txn a -> condition did not hold !lease-expired', wrong],
+    ['to-review unexplained', ownWrite.replaceAll('Txn a', 'Txn a/{lease}'), wrong],
     ['to-review timed-out', retried, timeout],
   ])('%s: %j, %j', (expected, requests, failure, given) => {
     expect(evidenceOf(requests, failure, others(5), given)).toBe(expected);
@@ -145,6 +146,25 @@ describe('in an application that survives most faults', () => {
         lengthMs: 5_000,
       }),
     ).toBe('finding wrong-result');
+  });
+
+  it('errors that are ignored promise nothing', () => {
+    const ignored = others(10).map((one) => ({
+      ...one,
+      shown: brokenBy(runOf('Put x !refused')).shown,
+    }));
+
+    expect(evidenceOf('Put a !refused', reset, ignored)).toBe('passed-up injected-error');
+  });
+
+  it('giving up at several kinds of write is its design', () => {
+    const also = brokenBy(
+      runOf('Delete b !refused', { result: { status: 'failed', failure: reset } }),
+    );
+
+    expect(evidenceOf('Put a !refused', reset, [...others(10), also])).toBe(
+      'passed-up injected-error',
+    );
   });
 
   it('one survived fault promises nothing', () => {

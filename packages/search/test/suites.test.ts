@@ -285,10 +285,14 @@ describe('the three ranks', () => {
   });
 
   it('the one request at which an application gives up becomes a finding when it has survived the others', async () => {
+    const retrying =
+      (request: string): PlayedTest =>
+      (fault) => ({ requests: fault ? `${request}\n${request}` : request });
+
     const { found } = await searchPlayed({
       a: passingUp('Put a'),
-      b: robust('Put b'),
-      c: robust('Put c'),
+      b: retrying('Put b'),
+      c: retrying('Put c'),
     });
 
     expect(found.findings).toMatchObject([{ givesUp: true, outcome: { failed: 3 } }]);

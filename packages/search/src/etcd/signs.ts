@@ -71,6 +71,8 @@ function excuseFor(shown: Attempt, nature: Signs['nature']): string | undefined 
 function ownWrite(shown: Attempt): Signs['harm'] {
   const hit = hitOf(shown);
   if (hit?.failure !== 'answer-lost' || (hit.wrote ?? []).length === 0) return undefined;
+  // A key with the client's own lease in its name, as in etcd's lock recipe, cannot be another's.
+  if (hit.name.includes('{lease}')) return undefined;
   const retries = shown.seen.filter(({ failure }) => failure !== undefined).slice(1);
   const retry = retries.at(-1) ?? retryOf(hit, shown);
   if (retry?.answer !== conditionUnmet) return undefined;

@@ -1,5 +1,6 @@
 // Tells a bug from an error that was passed up to the test, by the failed run and by what the application survives.
-import { masked } from '../plan/shapes.js';
+import { haveCommonKeys } from '@corral/witness';
+import { masked, shapeOf } from '../plan/shapes.js';
 import { hasCrashedOutsideTest } from '../runners/output.js';
 import { hitOf, linesOf, retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
@@ -33,6 +34,8 @@ export type Ranker = (failed: Outcome) => Ranking;
  * One more fault is counted as lost, so that a few lucky runs promise nothing.
  */
 const survivedLeast = 2 / 3;
+/** A library that retries in one call, and passes errors up at several kinds of write, does so by design. */
+const givingUpMost = 1;
 
 export function rankingBy(evidence: Evidence, said: string): Ranking {
   return { rank: ranks[evidence], evidence, said };
@@ -44,7 +47,17 @@ export const strictRanker: Ranker = () => rankingBy('test-failed', '');
 export function rankerOf(protocol: Protocol, all: readonly Outcome[]): Ranker {
   const read = (shown: Attempt): Reading | undefined => readingOf(protocol, shown);
   const judged = all.filter(({ verdict, isShared }) => verdict !== 'missed' && isShared !== true);
-  const atWrites = judged.filter(({ shown }) => read(shown)?.isErrorAtWrite === true);
+  // A write whose error is ignored, as in a clean-up, promises nothing.
+  const atWrites = judged.filter(
+    ({ shown, verdict }) =>
+      read(shown)?.isErrorAtWrite === true &&
+      (verdict !== 'survived' || read(shown)?.isFollowedUp === true),
+  );
+  const passingUp = new Set(
+    atWrites.flatMap(({ shown, failure }) =>
+      read(shown)?.isReported === true && shown.code !== 0 ? shapeOf(failure.name) : [],
+    ),
+  );
   return (outcome) => {
     const reading = read(outcome.shown);
     if (reading === undefined) return strictRanker(outcome);
@@ -63,7 +76,7 @@ export function rankerOf(protocol: Protocol, all: readonly Outcome[]): Ranker {
     const isInBody =
       outcome.isShared !== true && outcome.shown.result?.failure?.phase === undefined;
     const promise =
-      isInBody && survived / (others.length + 1) >= survivedLeast
+      isInBody && passingUp.size <= givingUpMost && survived / (others.length + 1) >= survivedLeast
         ? `it survives ${survived} of ${others.length} other faults${isByWrites ? ' at writes' : ''}`
         : undefined;
     return rankOf(outcome.shown, reading, promise);
@@ -77,6 +90,8 @@ type Reading = Signs & {
   /** It is somewhere in the output, where clients also log errors that they then retry. */
   readonly isLogged: boolean;
   readonly isRetried: boolean;
+  /** The request was retried, or its keys were looked at again. */
+  readonly isFollowedUp: boolean;
   /** The same where the same assertion fails, and not with the injected error. */
   readonly symptom: string | undefined;
 };
@@ -140,13 +155,16 @@ function readingOf(protocol: Protocol, shown: Attempt): Reading | undefined {
   // The last lines of a run that was killed are whatever it logged last.
   const isReported = (message ?? (shown.isHung ? [] : assertion.message)).some(showsError);
   const where = [...assertion.tests, placeOf(assertion) ?? assertion.message.map(masked)].join();
+  const isRetried = hit !== undefined && retryOf(hit, shown) !== undefined;
+  const later = hit === undefined ? [] : shown.seen.slice(shown.seen.indexOf(hit) + 1);
   const reading = signs && {
     ...signs,
     isErrorAtWrite: signs.nature === 'error' && hit?.sort === 'write' && !shown.failure?.times,
     isReported,
     symptom: isReported ? undefined : where,
     isLogged: linesOf(shown).some(showsError),
-    isRetried: hit !== undefined && retryOf(hit, shown) !== undefined,
+    isRetried,
+    isFollowedUp: isRetried || later.some(({ keys = [] }) => haveCommonKeys(keys, hit?.keys ?? [])),
   };
   readings.set(shown, reading);
   return reading;

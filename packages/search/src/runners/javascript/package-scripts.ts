@@ -22,7 +22,7 @@ export function behindPackageScript(runners: readonly Runner[]): Runner {
       (words, cwd) => runners.some((runner) => runner.recognizes(words, { cwd, env: where.env })),
     );
   return {
-    name: 'npm script',
+    name: 'npm',
     recognizes(command, where) {
       if (runners.some((runner) => runner.recognizes(command, where))) return false;
       try {
