@@ -119,6 +119,7 @@ describe('in an application that survives most faults', () => {
     ['finding gave-up', 'Put a !leader-killed', reset],
     ['finding wrong-result', 'Event a !watch-ended', wrong],
     ['finding wrong-result', 'Put a !refused', wrong],
+    ['finding wrong-result', 'Txn a if unchanged !answer-lost\nGet a\nTxn a if unchanged', wrong],
     ['to-review unexplained', 'Put a !answer-lost\nPut a', wrong],
     ['passed-up injected-error', 'Put a !unavailable\nPut a !unavailable', reset],
     ['passed-up injected-error', 'Put a !refused', { ...reset, phase: 'set-up' }],

@@ -95,7 +95,7 @@ starting etcd from PATH. Requests that only prepare or check a test may go to CO
 With --kubernetes, requests of an operator to its API server fail; its test may use CORRAL_DIRECT_KUBECONFIG.
   corral try --kubernetes -- go test ./controllers/...
 Exit codes: 0 every fault was survived, or its error passed up to the test; 6 there are runs to review, or too
-little was tried; 9 a finding that corral-try.json does not have.`,
+little was tried; 9 a finding that corral-try.json does not have; 1 the tests do not pass, or reach no cluster.`,
     )
     .action(async (words: readonly string[], flags: TryFlags) =>
       exit(await (await import('../commands/try/try.js')).runTry(words, flags, context)),

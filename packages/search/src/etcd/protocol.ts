@@ -8,7 +8,7 @@ import { signsOf } from './signs.js';
 const unreachable: NonNullable<Protocol['unreachable']> = {
   said: 'The tests have to take their address from ETCD_ENDPOINTS, connect to a port that Corral serves, or start etcd from PATH. An embedded etcd, and containers that the tests start, are out of reach.',
   remedies: [
-    '--port 4001  # if the tests connect to a fixed port of localhost',
+    '--port PORT  # before the --, if the tests connect to a fixed port of localhost',
     "--env 'NAME={urls}'  # if they read a variable of their own; also {url}, {host} and {port}",
   ],
 };

@@ -58,7 +58,8 @@ function excuseFor(shown: Attempt, nature: Signs['nature']): string | undefined 
   if (nature === 'error') {
     const hit = hitOf(shown);
     const writes = [hit, hit && retryOf(hit, shown)].filter((one) => one?.wrote?.length);
-    return writes.length === 2
+    // A conditional write that is applied twice has read its own first result, and so is another write.
+    return writes.length === 2 && hit?.name.includes(' if ') !== true
       ? 'the retry applied the same write again, and the test may just be counting events or revisions'
       : undefined;
   }

@@ -60,9 +60,10 @@ export function sentenceOnTime({ coverage, untried, similar }: Findings): string
   if (unrun.length === tests) {
     return `One run takes more than the ${roughly(spentMs)} that the search had, and each fault needs another: raise --time.`;
   }
-  const without =
-    untried.length + unrun.length > 0 && similar.length > 0 ? ', and similar requests more' : '';
-  return `A complete search would take about ${roughly(completeMs)}${without}. --time gives more, and --shard splits it among machines.`;
+  const take = `A complete search would take about ${roughly(completeMs)}`;
+  if (untried.length + unrun.length === 0) return `${take}.`;
+  const without = similar.length > 0 ? ', not counting similar requests' : '';
+  return `${take}${without}. --time gives more, and --shard splits it among machines.`;
 }
 
 function roughly(ms: number): string {
