@@ -43,7 +43,9 @@ export class LocalPorts {
   /** Ours, or nobody's. It is only bound for a moment: nothing is sent to it. */
   isFree(port: number): Promise<boolean> {
     const probed = this.#adding
-      .then(async () => void (this.#listeners.has(port) || (await takeLocalPort(port)).close()))
+      .then(async () => {
+        if (!this.#listeners.has(port)) (await takeLocalPort(port)).close();
+      })
       .then(
         () => true,
         () => false,
