@@ -44,7 +44,7 @@ describe.runIf(isHere)('with an API server', () => {
       'backups.test.js',
     ]);
 
-    expect(stdout).toContain('The cache of the operator was old');
+    expect(stdout).toContain("The operator's cache was stale");
     expect(stdout).toContain(`corral try --only '${failure}' --kubernetes -- node backups.test.js`);
     expect(code).toBe(9);
   });

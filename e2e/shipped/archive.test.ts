@@ -50,7 +50,7 @@ it('tests a program on a machine that has nothing but the archive', async ({ ski
     expect.stringMatching(/^killed n\d \(leader$/),
     'OK',
     'world',
-    '1 of 1 failure breaks your program',
+    '1 finding, from 1 of 1 fault',
     '[]',
     '',
   ]);
@@ -65,7 +65,7 @@ const script = `set -e
   corral etcdctl get hello --print-value-only
   corral try --quiet --only 'Put a#1=refused' -- \
     sh -c '/corral/dist/bin/etcdctl --endpoints "$ETCD_ENDPOINTS" put a b' |
-    grep breaks
+    grep '^1 finding'
   corral down >&2
   corral ls -o json`;
 
