@@ -20,7 +20,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
       'read the log lines below the message',
       'corral up --keep-on-failure; corral logs NODE  # shows a boot that failed',
       'corral status  # shows what is there now',
-      'give corral try --port or --env, where no request of your tests reached its cluster',
+      'use ETCD_ENDPOINTS in your tests, or give corral try --port or --env, where no request reached its cluster',
     ],
   },
   E_USAGE: {
