@@ -123,7 +123,11 @@ export class Subject {
     const { races } = this.#learn(all.findLast(knows) ?? vocabularyOf(this.baselines));
     // The name of a fault does not tell how long a rival takes.
     const asSeen = (one: Failure): Failure => races.find((race) => idOf(race) === idOf(one)) ?? one;
-    this.planned = only.map((one, i) => ({ ...this.toPlanned(asSeen(one), 'case', i), tier: i }));
+    // In the order given, whatever a plan would prefer.
+    this.planned = only.map((one, i) => ({
+      ...this.toPlanned(asSeen(one), 'case', i),
+      tier: i * 100,
+    }));
   }
 
   toPlanned(failure: Failure, depth: Planned['depth'], place: number): Planned {

@@ -37,7 +37,7 @@ export function nextStep(
   return (
     urgent ??
     (isEarly ? baseline() : undefined) ??
-    fault(plan.firstFault(isFree)) ??
+    (session.wishes.only.length > 0 ? undefined : fault(plan.firstFault(isFree))) ??
     baseline() ??
     findings[0] ??
     fault(plan.nextCase(isFree)) ??
