@@ -50,6 +50,7 @@ it.each([
   await expect(send()).rejects.toThrow();
 
   expect(() => witness.seen).toThrow(said);
+  expect(() => witness.seen).toThrow(expect.objectContaining({ code: 'E_WITNESS_INTERNAL' }));
   witness.begin();
   expect(witness.seen).toEqual([]);
 });

@@ -2,7 +2,7 @@
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError, counted, nearestName } from '@corral/kit';
-import { runnerOf } from '../runners/recognize.js';
+import { runnerOf } from './recognize.js';
 import { CannotList } from '../runners/runner.js';
 import type { Exit, Invocation, Test } from '../runners/runner.js';
 import { linesOf } from '../runs/attempt.js';

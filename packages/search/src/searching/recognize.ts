@@ -1,0 +1,18 @@
+// Which runner a command is.
+import { cargoRunner } from '../runners/cargo/runner.js';
+import { goRunner } from '../runners/go/runner.js';
+import { behindPackageScript } from '../runners/javascript/package-scripts.js';
+import { javascriptRunners } from '../runners/javascript/runners.js';
+import { mavenRunner } from '../runners/maven/runner.js';
+import { pythonRunners } from '../runners/python/runners.js';
+import type { Runner, Workbench } from '../runners/runner.js';
+
+const direct = [goRunner, ...pythonRunners, ...javascriptRunners, cargoRunner, mavenRunner];
+const runners: readonly Runner[] = [...direct, behindPackageScript(direct)];
+
+export function runnerOf(
+  command: readonly string[],
+  where: Pick<Workbench, 'cwd' | 'env'>,
+): Runner | undefined {
+  return runners.find((runner) => runner.recognizes(command, where));
+}
