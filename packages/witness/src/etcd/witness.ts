@@ -1,6 +1,5 @@
 // Stands before the members of a store, one port for each, and knows which run of the program it serves.
 import { connect } from 'node:net';
-import { resetConnection } from '@corral/kit';
 import type { Clock, Listener } from '@corral/kit';
 import { Disguise } from './calls/disguise.js';
 import { LateStart } from './late-start.js';
@@ -10,6 +9,7 @@ import { addressOf } from './links/address.js';
 import type { Address } from './links/address.js';
 import type { Tls } from './links/member-proxy.js';
 import { Pair } from './links/pair.js';
+import { turnAway } from './links/turn-away.js';
 import type { FailureKind, Seen } from '../names/seen.js';
 import type { NextFailure } from '../run/awaited-failures.js';
 import { EtcdRun } from './run/run.js';
@@ -89,7 +89,7 @@ export class Witness {
     this.#add(listener);
     listener.serve((wire) => {
       const proxy = proxies.find(({ isMemberUp }) => isMemberUp);
-      if (proxy === undefined) resetConnection(wire);
+      if (proxy === undefined) turnAway(wire);
       else proxy.accept(wire);
     });
   }
@@ -103,7 +103,7 @@ export class Witness {
     this.#store.ownServers.add(server);
     listener.serve((wire) => {
       if (!this.#admits()) {
-        resetConnection(wire);
+        turnAway(wire);
         return;
       }
       const member = connect({ host, port, allowHalfOpen: true, noDelay: true });

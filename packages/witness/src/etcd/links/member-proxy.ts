@@ -5,9 +5,10 @@ import type { Server, Socket } from 'node:net';
 import { TLSSocket, createSecureContext } from 'node:tls';
 import type { SecureContext } from 'node:tls';
 import type { Clock } from '@corral/kit';
-import { blockPortsMax, resetConnection, systemErrorCode } from '@corral/kit';
+import { blockPortsMax, systemErrorCode } from '@corral/kit';
 import type { Address } from './address.js';
 import { Pair } from './pair.js';
+import { turnAway } from './turn-away.js';
 import { nextPort } from '../../machine/ports.js';
 
 const host = '127.0.0.1';
@@ -139,7 +140,7 @@ export class MemberProxy {
   /** Also takes connections that were made to another port. */
   accept(wire: Socket): void {
     if (!this.#admits()) {
-      resetConnection(wire);
+      turnAway(wire);
       return;
     }
     const secureContext = this.#secure;
