@@ -5,7 +5,7 @@ export { searchWhole } from './whole-search.js';
 export type { Attempt, Said } from './runs/attempt.js';
 export type { Shard } from './plan/shard.js';
 export { templateRunner } from './runners/template.js';
-export type { Invocation } from './runners/runner.js';
+export type { Inspector, Invocation } from './runners/runner.js';
 export type { RunOptions, Stage, UsualPort } from './runs/stage.js';
 export type { Outcome } from './runs/examine.js';
 export { idOf, readId } from './runs/failure-id.js';

@@ -53,6 +53,26 @@ export type TestRun = {
   readonly invocation: Invocation;
   /** Never throws: the process may have crashed or been killed. */
   read(exit: Exit): TestResult;
+  /** Where the running process can be asked what its test is doing. */
+  readonly inspector?: Inspector;
+};
+
+export type Phase = 'set-up' | 'body' | 'clean-up';
+
+/** Serves one run. */
+export interface Inspector {
+  /** The invocation has started as this process. */
+  attach(pid: number): void;
+  /** Gets each line of stdout as it comes. False for the lines that only answer `look`: they are not part of the output. */
+  keeps(line: string): boolean;
+  /** Describes a moment after the call. Undefined where the process cannot tell now. Never rejects. */
+  look(): Promise<Activity | undefined>;
+}
+
+export type Activity = {
+  readonly phase: Phase;
+  /** For each thread that runs the test's own code, its functions, the innermost first. */
+  readonly stacks: readonly (readonly string[])[];
 };
 
 export type TestResult = {
@@ -64,6 +84,8 @@ export type TestResult = {
   readonly failure?: TestFailure;
   /** Those that only a run reveals, as Go's subtests. A search takes them in place of this test. */
   readonly subtests?: readonly Test[];
+  /** Where the runner tells: when each phase began, as wall times in milliseconds, in order. */
+  readonly phases?: readonly { readonly phase: Phase; readonly at: number }[];
 };
 
 export type TestFailure = {
@@ -78,7 +100,9 @@ export type TestFailure = {
   readonly file?: string;
   readonly line?: number;
   /** Only where the runner tells: in a hook or fixture, not in the test's body. */
-  readonly phase?: 'set-up' | 'clean-up';
+  readonly phase?: Exclude<Phase, 'body'>;
+  /** Where the runner tells: the wall time in milliseconds at which the test gave up. */
+  readonly at?: number;
 };
 
 /** Why the tests of a command cannot be run one at a time. The search says so, and runs the whole command. */

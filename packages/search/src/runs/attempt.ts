@@ -1,6 +1,7 @@
 // One run of a test or command, with its output and its requests.
 import { haveCommonKeys } from '@corral/witness';
 import type { Failure, ProtocolName, Seen } from '@corral/witness';
+import type { ObjectChange } from '@corral/witness/kubernetes';
 import type { TestResult } from '../runners/runner.js';
 
 /** A line of output. `at` is a wall time in milliseconds; the text is without colours. */
@@ -21,6 +22,10 @@ export type Attempt = {
   readonly usesDirect?: boolean;
   /** The test has started a server, at an address that tests of another job might take for theirs. */
   readonly hasOwnServer?: boolean;
+  /** The test has started a server, and got one that earlier runs have used. */
+  readonly hasReusedServer?: boolean;
+  /** What became of the objects in an API server, in order; undefined where that is not known. */
+  readonly changes?: readonly ObjectChange[] | undefined;
   /** When a fault that hits no request met the first attempt to connect, in milliseconds since the start. */
   readonly outage?: { readonly from: number };
   /** The id of the test; undefined for the whole command. */

@@ -1,6 +1,6 @@
 // Where a search runs its commands.
 import type { Failure, Vocabulary } from '@corral/witness';
-import type { Invocation } from '../runners/runner.js';
+import type { Inspector, Invocation } from '../runners/runner.js';
 import type { Attempt } from './attempt.js';
 import type { Spares } from './protocol.js';
 
@@ -33,6 +33,9 @@ export interface UsualPort {
 export type RunOptions = {
   /** Default: the user's whole command. */
   readonly invocation?: Invocation | undefined;
+  readonly inspector?: Inspector | undefined;
+  /** Tests that start a server get a new one, not one that earlier runs have used. */
+  readonly needsNewServer?: boolean;
   readonly failure?: Failure | undefined;
   readonly vocabulary?: Vocabulary | undefined;
   readonly spares?: Spares | undefined;

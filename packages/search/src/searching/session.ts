@@ -104,6 +104,7 @@ export class Session {
     const started = subject.test?.start();
     const ran = await stage.run({
       invocation: started?.invocation,
+      inspector: started?.inspector,
       failure,
       vocabulary,
       spares: subject.choice?.spares,

@@ -7,5 +7,6 @@ export { unavailable } from './links/statuses.js';
 export { casesOf } from './names/cases.js';
 export { isOfTest, rolesOf } from './names/roles.js';
 export type { Roles } from './names/roles.js';
+export type { ObjectChange } from './names/changes.js';
 export type { KubernetesSeen } from './names/seen.js';
 export { freePort } from '../machine/ports.js';
