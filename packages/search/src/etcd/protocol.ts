@@ -37,16 +37,15 @@ export function etcdProtocol({ canLoseLeader }: { readonly canLoseLeader: boolea
   return {
     name: 'etcd',
     run: 'corral run',
-    runsTestsAlone: true,
     choose(plain, vocabulary) {
       const seen = plain.at(-1)?.seen ?? [];
       return {
         cases: casesOf(seen, vocabulary).filter(isPossible),
         similar: similarCasesOf(seen, vocabulary),
         races: racesOf(seen, vocabulary),
+        tierOf,
       };
     },
-    tierOf,
     signsOf,
     unreachable,
     unasked: () =>

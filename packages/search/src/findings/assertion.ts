@@ -16,6 +16,7 @@ export type Assertion = {
 export function assertionOf(run: Attempt): Assertion {
   const lines = linesOf(run);
   const tests = run.test === undefined ? failedTests(lines).toSorted() : [run.test];
+  if (run.code === 0) return { tests, message: [] };
   const failure = run.result?.failure;
   if (failure === undefined) {
     const place = run.isHung ? undefined : placeIn(lines);

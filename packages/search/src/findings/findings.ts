@@ -3,7 +3,7 @@ import type { Failure } from '@corral/witness';
 import { masked } from '../plan/shapes.js';
 import type { Aside } from '../plan/subject.js';
 import type { Attempt } from '../runs/attempt.js';
-import { isSuspect } from '../runs/examine.js';
+import { isSilent, isSuspect } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import { idOf } from '../runs/failure-id.js';
 import { isAcceptedIn } from './accepted-entries.js';
@@ -49,6 +49,8 @@ export type Findings = {
   /** The test failed with the injected error. */
   readonly passedUp: readonly Outcome[];
   readonly survived: readonly Outcome[];
+  /** The test passed, and the fault may have hit one of its own requests. */
+  readonly unattributed: readonly Outcome[];
   /** The runs do not prove the fault to be the cause. Those that suggest it are to review, too. */
   readonly unclear: readonly Outcome[];
   readonly missed: readonly Outcome[];
@@ -56,7 +58,7 @@ export type Findings = {
   readonly untried: readonly Untried[];
   /** The same for requests like those that were tried. */
   readonly similar: readonly Untried[];
-  /** They would have hit requests that the test itself sent. */
+  /** They hit, or would have hit, requests that the test itself seems to send. */
   readonly ofTest: readonly Failure[];
   /** Every test that got faults is flaky. */
   readonly failsAlone: boolean;
@@ -98,7 +100,8 @@ export function findingsOf(
     findings,
     toReview: groups.filter(({ ranking }) => ranking.rank === 'to-review'),
     passedUp: [...passedUp],
-    survived: of('survived'),
+    survived: of('survived').filter(({ sender }) => sender !== 'unknown'),
+    unattributed: of('survived').filter(({ sender }) => sender === 'unknown'),
     unclear: of('unclear').filter((one) => !passedUp.has(one) && !proven.has(one)),
     missed: of('missed'),
     untried,
@@ -132,7 +135,13 @@ function sameAssertions(
 }
 
 /** The same for failed runs that are one finding. */
-export function assertionKey({ failure, shown }: Outcome, { evidence }: Ranking): string {
+export function assertionKey(outcome: Outcome, { evidence }: Ranking): string {
+  const { failure, shown, differences = [] } = outcome;
+  if (isSilent(outcome)) {
+    const major = differences.filter(({ isMinor }) => !isMinor);
+    const keys = (major.length > 0 ? major : differences).map(({ key }) => key);
+    return [evidence, ...new Set(keys.toSorted())].join('\n');
+  }
   const assertion = assertionOf(shown);
   const { tests, message, line } = assertion;
   // A run that hangs or says nothing has no assertion to compare.

@@ -11,7 +11,7 @@ import { assertionOf, placeOf } from './assertion.js';
 export type Rank = 'finding' | 'to-review' | 'passed-up';
 
 const ranks = {
-  /** With `--strict` or `--only`, and in a protocol whose runs have no signs. */
+  /** With `--strict` or `--only`. */
   'test-failed': 'finding',
   'own-write': 'finding',
   'lost-lease': 'finding',
@@ -19,6 +19,11 @@ const ranks = {
   crashed: 'finding',
   'wrong-result': 'finding',
   'gave-up': 'finding',
+  duplicate: 'finding',
+  'changed-state': 'finding',
+  'minor-change': 'to-review',
+  'short-wait': 'to-review',
+  'unknown-sender': 'to-review',
   'timed-out': 'to-review',
   unexplained: 'to-review',
   unconfirmed: 'to-review',

@@ -43,7 +43,7 @@ function doubtIn(found: Findings, clear: number): string | undefined {
   }
   // Where nobody could come first, there was nothing to survive.
   const gone = missed.filter(({ failure }) => failure.kind !== 'overtaken');
-  const faults = unclearIn(found) + gone.length + untried.length;
+  const faults = unclearIn(found) + gone.length + untried.length + leftOutIn(found);
   const tests = unknownTestsIn(found);
   if (faults <= clear && tests <= (coverage?.faulted ?? 0)) return undefined;
   const more = tests === 0 ? '' : `, and nothing is known of ${counted(tests, 'test')}`;
@@ -51,11 +51,11 @@ function doubtIn(found: Findings, clear: number): string | undefined {
 }
 
 function calmIn(found: Findings, clear: number): string {
-  const { findings, toReview, survived, passedUp, missed, untried, similar, ofTest } = found;
+  const { findings, toReview, survived, passedUp, missed, untried, similar } = found;
   const known = faultsIn([...findings, ...toReview]);
   if (known > 0) return `No new finding: the tests fail with ${counted(known, 'accepted fault')}`;
   const all =
-    clear + unclearIn(found) + missed.length + untried.length + similar.length + ofTest.length;
+    clear + unclearIn(found) + missed.length + untried.length + similar.length + leftOutIn(found);
   const isWhole = clear === all && unknownTestsIn(found) === 0;
   const were = clear === 1 ? 'was' : 'were';
   const tried = `the ${counted(clear, 'fault')} that ${were} tried${clear < all ? `, of ${all}` : ''}`;
@@ -67,6 +67,7 @@ function calmIn(found: Findings, clear: number): string {
 function whyNothing(found: Findings): string {
   const { missed, coverage } = found;
   if (unclearIn(found) > 0) return 'No fault gave a clear result';
+  if (leftOutIn(found) > 0) return 'No fault is known to have hit a request of the operator';
   if (missed.length === 0) {
     const isDone = coverage?.unrun.length === 0 && found.untried.length === 0;
     if (coverage?.isShard === true && isDone)
@@ -86,6 +87,11 @@ function whyNothing(found: Findings): string {
 function unknownTestsIn({ coverage }: Findings): number {
   const lost = coverage?.setAside.filter(({ reason }) => reason !== 'skipped' && reason !== 'racy');
   return (coverage?.unrun.length ?? 0) + (lost?.length ?? 0);
+}
+
+/** Their requests may be the test's, and may as well be the operator's. */
+function leftOutIn({ ofTest, unattributed }: Findings): number {
+  return ofTest.length + unattributed.length;
 }
 
 /** The others are to review. */

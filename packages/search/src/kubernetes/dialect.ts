@@ -85,7 +85,6 @@ const adviceByVerb: Readonly<Partial<Record<string, string>>> = {
 
 export const kubernetesDialect: Dialect = {
   server: 'Server',
-  ofTest: 'If your test itself sent this request, give its client a user agent of its own.',
   hasTestLibrary: false,
   wordsOf(kind, hit) {
     const words = (failureWords as Partial<Record<FailureKind, FailureWords>>)[kind];
@@ -103,7 +102,7 @@ function explain({ seen }: Attempt): readonly string[] {
   if (hit?.sort !== 'write' || hit.failure?.startsWith('killed-') === true) return [];
   const later = seen.slice(at + 1).filter((one) => one.sort === 'write' && one.isSpared !== true);
   if (later.length === 0 && (hit.wrote ?? []).length === 0) {
-    return ['The write was not taken, and the operator wrote nothing more.'];
+    return ['The write was not applied, and the operator wrote nothing more.'];
   }
   const isTwice = later.some((one) => one.text === hit.text && one.answer === 'created');
   return hit.answer === 'created' && isTwice

@@ -1,10 +1,28 @@
-// Which failures of an API server a search tries, and for whom.
+// Which faults of an API server a search tries, for whom, and in which order.
 import { ClusterError } from '@corral/kit';
-import { casesOf, isOfTest, rolesOf } from '@corral/witness/kubernetes';
+import type { Failure, FailureKind, Seen } from '@corral/witness';
+import { casesOf, isAside, isOfInformer, isOfTest, rolesOf } from '@corral/witness/kubernetes';
 import type { KubernetesSeen, Roles } from '@corral/witness/kubernetes';
 import type { Attempt } from '../runs/attempt.js';
 import type { Protocol } from '../runs/protocol.js';
-import { screenOf } from './screen.js';
+import { assess } from './examiner.js';
+import { seenIn } from './timeline.js';
+
+/** By how often they expose a bug. Those that take seconds, and that libraries handle by themselves, come last. */
+const tiers: Readonly<Record<FailureKind<'kubernetes'>, number>> = {
+  'killed-before': 1,
+  'killed-after': 1,
+  'answer-lost': 2,
+  refused: 2,
+  conflict: 2,
+  'stale-cache': 3,
+  overtaken: 4,
+  'watch-expired': 4,
+  'watch-ended': 6,
+  restarted: 7,
+  throttled: 8,
+};
+const informerTier = 7;
 
 /** `operator` is a part of the names of its callers; without it, watches tell. */
 export function kubernetesProtocol({
@@ -19,31 +37,70 @@ export function kubernetesProtocol({
   return {
     name: 'kubernetes',
     run: 'corral run --kubernetes',
-    runsTestsAlone: false,
     choose(plain, vocabulary) {
       const roles = rolesIn(plain);
       const { shared, ...cases } = casesOf(plain.map(seenIn), vocabulary, roles);
+      const all = plain.flatMap(seenIn);
+      const spares = (request: object): boolean => isOfTest(roles, request as KubernetesSeen);
+      // A manager that only starts has nothing to survive.
+      const isWork = (one: KubernetesSeen): boolean =>
+        one.isSpared !== true &&
+        !spares(one) &&
+        !isAside(one) &&
+        (one.sort === 'event' || !isOfInformer(one, all));
       return {
-        ...cases,
-        said: [...listOf('operator', roles.operators), ...listOf('never fails', roles.others)],
-        spares: (request) => isOfTest(roles, request as KubernetesSeen),
-        screen: screenOf(shared),
+        ...(all.some(isWork) ? cases : { cases: [], similar: [], races: [] }),
+        said: saidOf(roles, all, shared),
+        spares,
+        tierOf: (failure, request) => tierOf(failure, request, { shared, all }),
+        examiner: { assess: (runs) => assess(runs, roles) },
       };
     },
-    unasked: (plain) => noOperator(rolesIn(plain), operator),
+    shapeOf: (request) => (request as KubernetesSeen).class,
+    unasked: (plain) => noOperator(plain.flatMap(seenIn), rolesIn(plain), operator),
   };
 }
 
-function seenIn({ seen }: Attempt): readonly KubernetesSeen[] {
-  return seen as readonly KubernetesSeen[];
+function tierOf(
+  { kind, name }: Failure,
+  seen: Seen | undefined,
+  { shared, all }: { shared: ReadonlySet<string>; all: readonly KubernetesSeen[] },
+): number {
+  const tier = tiers[kind as FailureKind<'kubernetes'>];
+  const request = seen as KubernetesSeen | undefined;
+  if (request === undefined || request.sort === 'event') return tier;
+  if (isOfInformer(request, all)) return Math.max(tier, informerTier);
+  // Only a refusal carries a text, which shows whose request it is.
+  if (shared.has(name)) return kind === 'refused' ? 1 : tier + 2;
+  if (request.sort === 'read') return tier + 1;
+  return request.verb === 'create' && kind !== 'throttled' ? tier - 1 : tier;
 }
 
-function listOf(what: string, callers: readonly string[]): readonly string[] {
-  return callers.map((caller) => `${what}: ${caller}`);
+function saidOf(
+  roles: Roles,
+  all: readonly KubernetesSeen[],
+  shared: ReadonlySet<string>,
+): readonly string[] {
+  if (roles.isInTest === true && all.some(({ sender }) => sender === 'operator')) {
+    return [
+      "operator: in the test's process; Ginkgo's progress reports tell whose each request is",
+    ];
+  }
+  const doubt =
+    'test and operator share one client: only a request whose error the operator logs counts as its own';
+  return [
+    ...roles.operators.map((caller) => `operator: ${caller}`),
+    ...roles.others.map((caller) => `never fails: ${caller}`),
+    ...(shared.size > 0 ? [doubt] : []),
+  ];
 }
 
-function noOperator({ operators, others }: Roles, word: string | undefined): ClusterError {
-  const asked = [...operators, ...others].map((caller) => `\n  ${caller}`).join('');
+function noOperator(
+  all: readonly KubernetesSeen[],
+  { operators }: Roles,
+  word: string | undefined,
+): ClusterError {
+  const asked = [...new Set(all.map(({ caller }) => `\n  ${caller.name}`))].join('');
   if (asked === '') {
     return new ClusterError(
       'E_FAILED',

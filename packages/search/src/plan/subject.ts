@@ -10,6 +10,8 @@ import { shapeOf, vocabularyOf } from './shapes.js';
 
 /** A word of a key that is not in all of them is random. */
 const baselinesWanted = 3;
+/** Each one more makes all outcomes of the test be assessed again. */
+const referencesMost = 8;
 /** Clients pause by themselves after a fault: npm's `etcd3` for 5 s, Python's gRPC for 10 s. */
 const patienceMs = 20_000;
 
@@ -38,8 +40,10 @@ export type Trial = {
   readonly planned: Planned;
   /** The fault has its name by this one. */
   readonly vocabulary: Vocabulary;
-  /** How many baseline runs had failed when it was last repeated; undefined if it never was. */
-  confirmedAt?: number;
+  /** Further runs with the fault, which the protocol's examiner has asked for. */
+  readonly repeats: Attempt[];
+  /** It has been repeated for a proof, whatever came of that. */
+  isConfirmed?: boolean;
 };
 
 export class Subject {
@@ -51,6 +55,8 @@ export class Subject {
   isUndivided = false;
   /** Those that its faults are planned from, passed or not. */
   readonly baselines: Attempt[] = [];
+  /** Runs without a fault, to compare others with. */
+  readonly references: Attempt[] = [];
   readonly plain: PlainRuns = { tries: 0, failed: 0 };
   readonly trials: Trial[] = [];
   /** Faults that would hit the test's own requests. */
@@ -65,6 +71,8 @@ export class Subject {
   isRacy = false;
   /** It has failed beside other runs, and passed alone. */
   runsAlone = false;
+  /** It fails on a server that earlier runs have used, and passes on a new one. */
+  needsNewServer = false;
   /** The time that its first run took for compiling has been given back. */
   isCompiled = false;
   readonly #protocol: Protocol;
@@ -97,6 +105,16 @@ export class Subject {
     this.baselines.push(run);
     this.plain.tries += 1;
     if (run.code !== 0) this.plain.failed += 1;
+    else this.addReference(run);
+  }
+
+  addReference(run: Attempt, { isNeeded = false } = {}): void {
+    if (isNeeded || this.references.length < referencesMost) this.references.push(run);
+  }
+
+  /** They were made under conditions that do not suit the test. */
+  forgetBaselines(): void {
+    this.baselines.length = this.references.length = this.plain.tries = this.plain.failed = 0;
   }
 
   /** Chooses its faults from its baseline runs, but for those that it has had. */
@@ -108,7 +126,9 @@ export class Subject {
           ...choice.cases.map((one, i) => this.toPlanned(one, 'case', i)),
           ...choice.similar.map((one, i) => this.toPlanned(one, 'similar', i)),
         ];
-    const had = new Set(this.trials.map(({ outcome }) => idOf(outcome.failure)));
+    const had = new Set(
+      [...this.trials.map(({ outcome }) => outcome.failure), ...this.ofTest].map(idOf),
+    );
     const hasRequests = this.requests.length > 0;
     this.planned = all.filter((one) => hasRequests && !had.has(idOf(one.failure)) && isWanted(one));
   }
@@ -133,8 +153,9 @@ export class Subject {
   toPlanned(failure: Failure, depth: Planned['depth'], place: number): Planned {
     const { name, count, kind } = failure;
     const request = this.requests.find((one) => one.name === name && one.count === count);
-    const tier = this.#protocol.tierOf?.(failure, request) ?? place;
-    return { failure, depth, tier, shape: `${kind} ${shapeOf(name)}`, request };
+    const tier = this.choice?.tierOf?.(failure, request) ?? place;
+    const shape = (request && this.#protocol.shapeOf?.(request)) ?? shapeOf(name);
+    return { failure, depth, tier, shape: `${kind} ${shape}`, request };
   }
 
   #learn(vocabulary: Vocabulary): Choice {

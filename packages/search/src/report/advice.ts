@@ -2,6 +2,7 @@
 import type { Finding } from '../findings/findings.js';
 import { hitOf, retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
+import { isSilent } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import { dialectOf, wordsOf } from './words.js';
 
@@ -11,7 +12,7 @@ export function adviceOn({ outcome, ranking }: Finding): readonly string[] {
     ...(ranking.said === '' ? [] : [ranking.said]),
     ...dialectOf(shown).explain(shown),
     ...adviceFor(outcome),
-    `Failed ${failed} of ${tries} times with this fault, ${plainFailed} of ${plainTries} without it.`,
+    `${isSilent(outcome) ? 'Seen' : 'Failed'} ${failed} of ${tries} times with this fault, ${plainFailed} of ${plainTries} without it.`,
     ...ofTest(shown),
   ];
 }
@@ -27,5 +28,5 @@ function adviceFor(outcome: Outcome): readonly string[] {
 function ofTest(shown: Attempt): readonly string[] {
   const { failure, usesDirect } = shown;
   if (usesDirect !== false || failure?.name === '') return [];
-  return [dialectOf(shown).ofTest];
+  return [dialectOf(shown).ofTest ?? []].flat();
 }

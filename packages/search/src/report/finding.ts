@@ -2,15 +2,16 @@
 import { assertionOf, placeOf } from '../findings/assertion.js';
 import type { Finding } from '../findings/findings.js';
 import type { Attempt } from '../runs/attempt.js';
+import { isSilent } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import { idOf } from '../runs/failure-id.js';
 import { adviceOn } from './advice.js';
 import { againWith } from './again.js';
 import type { Origin } from './again.js';
 import { asTest } from './as-test.js';
-import { briefly } from './coverage.js';
+import { diffOf, differencesSaid } from './differences.js';
 import { traceOf } from './trace.js';
-import { howItEnded, labelOf, ratesOf, wordsOf } from './words.js';
+import { harmOf, howItEnded, labelOf, ratesOf, wordsOf } from './words.js';
 
 const alikeMax = 5;
 
@@ -22,7 +23,7 @@ export function renderFinding(finding: Finding, origin: Origin): string {
       ? ''
       : `    ${failure.name}   (#${failure.count}${failure.times === 2 ? ', and its retry' : ''})\n`;
   return (
-    `✗ ${endOf(shown)}\n  ${wordsOf(outcome).story}\n${name}\n${traceOf(shown)}\n` +
+    `✗ ${endOf(shown)}${objectsOf(outcome)}\n  ${wordsOf(outcome).story}\n${name}\n${traceOf(shown)}\n` +
     adviceOn(finding)
       .map((line) => `  ${line}\n`)
       .join('') +
@@ -33,7 +34,7 @@ export function renderFinding(finding: Finding, origin: Origin): string {
 export function renderToReview({ outcome, alike, ranking }: Finding, origin: Origin): string {
   const more = alike.length === 0 ? '' : `, and ${alike.length} more`;
   return (
-    `  ? ${labelOf(outcome)}${more}\n      ${briefly(outcome.shown)}\n` +
+    `  ? ${labelOf(outcome)}${more}\n      ${harmOf(outcome)}\n` +
     `      ${ranking.said}; ${ratesOf(outcome)}\n      ${againWith(outcome, origin)}\n`
   );
 }
@@ -43,18 +44,27 @@ function endOf(shown: Attempt): string {
   const assertion = assertionOf(shown);
   const place = placeOf(assertion);
   const lines = [
-    ...assertion.tests.map((test) => `failed: ${test}`),
+    ...assertion.tests.map((test) => `${shown.code === 0 ? 'test' : 'failed'}: ${test}`),
     ...(place === undefined ? [] : [`at ${place}`]),
     ...assertion.message,
   ].map((line) => `    ${line}\n`);
   return `Your test ${howItEnded(shown)}${lines.length === 0 ? '' : ':'}\n${lines.join('')}`;
 }
 
-function othersOf({ alike }: Finding): string {
+function objectsOf({ differences = [] }: Outcome): string {
+  const lines = diffOf(differences).map((line) => `    ${line}\n`);
+  return lines.length === 0 ? '' : `\n  ${differencesSaid}\n${lines.join('')}`;
+}
+
+function othersOf({ outcome, alike }: Finding): string {
   if (alike.length === 0) return '';
-  const ids = alike.slice(0, alikeMax).map(({ failure }) => `    ${idOf(failure)}\n`);
+  const ids = alike
+    .slice(0, alikeMax)
+    .map(
+      (one) => `    ${one.shown.test === outcome.shown.test ? idOf(one.failure) : labelOf(one)}\n`,
+    );
   const more = alike.length - ids.length;
-  return `  The same assertion fails with:\n${ids.join('')}${more > 0 ? `    and ${more} more\n` : ''}`;
+  return `  ${isSilent(outcome) ? 'The same differences come' : 'The same assertion fails'} with:\n${ids.join('')}${more > 0 ? `    and ${more} more\n` : ''}`;
 }
 
 function inTest({ failure, shown }: Outcome, command: readonly string[]): string {

@@ -10,7 +10,16 @@ import type { Outcome } from '../runs/examine.js';
 import { againWith } from './again.js';
 import type { Origin } from './again.js';
 import { briefly, lineOfAside } from './coverage.js';
-import { labelOf, ofTestSaid, ratesOf, whyMissed, wordsOf } from './words.js';
+import { diffOf } from './differences.js';
+import {
+  harmOf,
+  labelOf,
+  ofTestSaid,
+  ratesOf,
+  unattributedSaid,
+  whyMissed,
+  wordsOf,
+} from './words.js';
 
 type Case = {
   readonly name: string;
@@ -52,7 +61,7 @@ function casesOf(found: Findings, origin: Origin): readonly Case[] {
     outcomesOf(finding).map((one): Case => {
       if (finding.isAccepted) return skipped(ran(one), 'it was accepted');
       const what = element === 'error' ? 'To review' : wordsOf(one).story.replace(/[:.]$/, '');
-      const message = `${what}: ${briefly(one.shown)}`;
+      const message = `${what}: ${harmOf(one)}`;
       return { ...ran(one), element, message, text: evidenceOf(one, finding, origin) };
     });
   const { verdict, said } = judge(found);
@@ -61,6 +70,7 @@ function casesOf(found: Findings, origin: Origin): readonly Case[] {
     ...findings.flatMap(failed('failure')),
     ...toReview.flatMap(failed('error')),
     ...survived.map(ran),
+    ...found.unattributed.map((one) => skipped(ran(one), unattributedSaid)),
     ...passedUp.map((one) => skipped(ran(one), `passed up: ${briefly(one.shown)}`)),
     ...unclear
       .filter((one) => !isSuspect(one))
@@ -82,7 +92,13 @@ function casesOf(found: Findings, origin: Origin): readonly Case[] {
 function evidenceOf(outcome: Outcome, { ranking }: Finding, origin: Origin): string {
   const assertion = assertionOf(outcome.shown);
   const again = `Again: ${againWith(outcome, origin)}`;
-  const lines = [ranking.said, placeOf(assertion) ?? '', again, ...linesOf(outcome.shown)];
+  const lines = [
+    ranking.said,
+    placeOf(assertion) ?? '',
+    ...diffOf(outcome.differences ?? []),
+    again,
+    ...linesOf(outcome.shown),
+  ];
   return lines.filter((line) => line !== '').join('\n');
 }
 

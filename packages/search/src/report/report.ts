@@ -7,7 +7,16 @@ import type { Outcome } from '../runs/examine.js';
 import { requestsOf } from '../runs/failure-id.js';
 import { lineOfAside, sentenceOnTests, sentenceOnTime } from './coverage.js';
 import { renderFinding, renderToReview } from './finding.js';
-import { labelOf, ofTestSaid, passedUpSaid, ratesOf, whyMissed, wordsOf } from './words.js';
+import {
+  labelOf,
+  ofTestSaid,
+  passedUpSaid,
+  ratesOf,
+  senderAdviceOn,
+  unattributedSaid,
+  whyMissed,
+  wordsOf,
+} from './words.js';
 
 /** More findings than fit on a screen begin with a list. */
 const unlistedMost = 3;
@@ -33,6 +42,7 @@ export function renderFindings(
       : ['\nTo review (--accept marks them as known):\n', ...toReview]),
     '\n',
     ...accountOf(found),
+    ...senderAdviceOn(found, command).map((line, i) => `${i === 0 ? '' : '    '}${line}\n`),
   ].join('');
 }
 
@@ -59,6 +69,7 @@ function accountOf(found: Findings): readonly string[] {
     ...summary('- not injected, since the request or its rival did not come', absent ?? []),
     ...(isNothing ? missed.slice(0, 1).flatMap(sentInstead) : []),
     ...listOf(`- ${ofTestSaid}`, requestsOf(found.ofTest), String),
+    ...listOf(`- ${unattributedSaid}`, found.unattributed, labelOf),
     ...(accepted === 0 ? [] : [`- accepted: ${accepted}\n`]),
     ...listOf(
       '- set aside',

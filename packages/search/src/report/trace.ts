@@ -1,6 +1,7 @@
 // The requests that tell how a failure did harm, with the client that sent each.
 import { haveCommonKeys } from '@corral/witness';
 import type { Seen } from '@corral/witness';
+import type { Phase } from '../runners/runner.js';
 import { cameFirst, retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import { dialectOf, saidOf } from './words.js';
@@ -20,6 +21,7 @@ export function traceOf(shown: Attempt): string {
   const rows = rowsOf(seen, hit);
   const chosen = chosenOf(rows, hit);
   const hasClients = new Set(seen.map(({ client }) => client)).size > 1;
+  const width = Math.max(0, ...chosen.map((at) => nameOfClient((rows[at] as Row).first).length));
   const dialect = dialectOf(shown);
   const moments = dialect.momentsOf(shown);
   const told = moments.map((one, i) => {
@@ -27,15 +29,32 @@ export function traceOf(shown: Attempt): string {
   });
   const requests = chosen.map((at, i) => {
     const { first, last, times } = rows[at] as Row;
+    const phase = phaseAt(first.at, shown);
+    const previous = rows[chosen[i - 1] ?? -1];
+    const isNew =
+      phase !== undefined &&
+      (previous === undefined || phaseAt(previous.first.at, shown) !== phase);
+    const heading = isNew ? `${''.padStart(12)}[${phase}]\n` : '';
     const gap = i > 0 && at > (chosen[i - 1] ?? 0) + 1 ? `${'…'.padStart(10)}\n` : '';
-    const client = hasClients ? `${first.client ?? '?'}  ` : '';
+    const client = hasClients ? `${nameOfClient(first).padEnd(width)}  ` : '';
     const more = times === 1 ? '' : `, ${times} times until ${Math.round(last.at)} ms`;
     const mark = first === hit ? '  <- the fault' : first === second ? secondMark : '';
     return (
-      gap + lineOf(first.at, `${client}${first.text}   ${saidOf(first, dialect)}${more}${mark}`)
+      gap +
+      heading +
+      lineOf(first.at, `${client}${first.text}   ${saidOf(first, dialect)}${more}${mark}`)
     );
   });
   return [...told, ...requests].join('');
+}
+
+function nameOfClient({ client = '?', isSpared }: Seen): string {
+  return isSpared === true ? 'test' : client;
+}
+
+/** Where the test's runner tells. */
+function phaseAt(at: number, { result, from }: Attempt): Phase | undefined {
+  return result?.phases?.findLast((one) => one.at - from <= at)?.phase;
 }
 
 function rowsOf(seen: readonly Seen[], hit: Seen | undefined): readonly Row[] {

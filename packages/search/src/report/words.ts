@@ -2,20 +2,24 @@
 import { counted } from '@corral/kit';
 import type { ProtocolName, Seen } from '@corral/witness';
 import { etcdDialect } from '../etcd/dialect.js';
-import type { Untried } from '../findings/findings.js';
+import type { Findings, Untried } from '../findings/findings.js';
 import { kubernetesDialect } from '../kubernetes/dialect.js';
+import { userAgentAdvice } from '../kubernetes/user-agent.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Dialect, FailureWords } from '../runs/dialect.js';
+import { isSilent } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import { idOf } from '../runs/failure-id.js';
 import { briefly } from './coverage.js';
+import { briefDiffOf } from './differences.js';
 
 const dialects: Readonly<Record<ProtocolName, Dialect>> = {
   etcd: etcdDialect,
   kubernetes: kubernetesDialect,
 };
 
-export const ofTestSaid = 'not tried, since your test seems to send them itself';
+export const ofTestSaid = 'left out, since your test seems to send these requests itself';
+export const unattributedSaid = "not counted, since the request may be the test's own";
 
 export function dialectOf({ protocol }: Attempt): Dialect {
   return dialects[protocol];
@@ -28,8 +32,24 @@ export function wordsOf({ failure: { kind }, shown }: Outcome): FailureWords {
   return words;
 }
 
-export function ratesOf({ failed, tries, plainFailed, plainTries }: Outcome): string {
-  return `failed ${failed} of ${tries} times with it, ${plainFailed} of ${plainTries} without`;
+/** What went wrong, in one line. */
+export function harmOf(outcome: Outcome): string {
+  return isSilent(outcome) ? briefDiffOf(outcome.differences ?? []) : briefly(outcome.shown);
+}
+
+/** The lines that end the doubt about who sent a request; none where there was no doubt. */
+export function senderAdviceOn(
+  { toReview, unattributed, ofTest, coverage }: Findings,
+  command: readonly string[],
+): readonly string[] {
+  const hasDoubt = toReview.some(({ ranking }) => ranking.evidence === 'unknown-sender');
+  if (!hasDoubt && unattributed.length + ofTest.length === 0) return [];
+  return userAgentAdvice([coverage?.runner ?? '', ...command]);
+}
+
+export function ratesOf(outcome: Outcome): string {
+  const { failed, tries, plainFailed, plainTries } = outcome;
+  return `${isSilent(outcome) ? 'seen' : 'failed'} ${failed} of ${tries} times with it, ${plainFailed} of ${plainTries} without`;
 }
 
 export function saidOf({ answer, failure }: Seen, dialect: Dialect): string {
@@ -45,6 +65,7 @@ export function labelOf(one: Outcome | Untried): string {
 
 /** After "Your test". */
 export function howItEnded({ code, isHung, lengthMs }: Attempt): string {
+  if (code === 0) return 'passed, but the objects ended differently';
   return isHung
     ? `did not end, and was stopped after ${(lengthMs / 1000).toFixed(1)} s (--limit gives it more)`
     : `exited with ${code}`;

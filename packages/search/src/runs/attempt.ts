@@ -1,7 +1,7 @@
 // One run of a test or command, with its output and its requests.
 import { haveCommonKeys } from '@corral/witness';
 import type { Failure, ProtocolName, Seen } from '@corral/witness';
-import type { ObjectChange } from '@corral/witness/kubernetes';
+import type { ObjectChange, Pause } from '@corral/witness/kubernetes';
 import type { TestResult } from '../runners/runner.js';
 
 /** A line of output. `at` is a wall time in milliseconds; the text is without colours. */
@@ -26,6 +26,10 @@ export type Attempt = {
   readonly hasReusedServer?: boolean;
   /** What became of the objects in an API server, in order; undefined where that is not known. */
   readonly changes?: readonly ObjectChange[] | undefined;
+  /** Ports of the test's process that a second run could not have at the same time. */
+  readonly fixedPorts?: readonly number[];
+  /** The test was made to wait for the application. */
+  readonly pause?: Pause | undefined;
   /** When a fault that hits no request met the first attempt to connect, in milliseconds since the start. */
   readonly outage?: { readonly from: number };
   /** The id of the test; undefined for the whole command. */

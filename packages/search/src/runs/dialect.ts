@@ -29,8 +29,8 @@ export type Moment = { readonly at: number; readonly text: string };
 export interface Dialect {
   /** Above the lane of those who respond. */
   readonly server: string;
-  /** For a finding whose request may be the test's own. */
-  readonly ofTest: string;
+  /** For a finding whose request may be the test's own, where no examiner tells. */
+  readonly ofTest?: string;
   /** `cluster.failNext` lets its requests fail. */
   readonly hasTestLibrary: boolean;
   /** `hit` is the request that the fault hit. */

@@ -3,6 +3,7 @@
 import type { Failure } from '@corral/witness';
 import { isReached } from './attempt.js';
 import type { Attempt } from './attempt.js';
+import type { Assessment } from './examiner.js';
 
 export type Outcome = {
   readonly failure: Failure;
@@ -13,11 +14,11 @@ export type Outcome = {
   readonly plainFailed: number;
   /** With the runs that the search has begun with. */
   readonly plainTries: number;
-  /** The first run, by which it is ranked. */
+  /** The run by which it is ranked: the first one, unless an examiner prefers another. */
   readonly shown: Attempt;
   /** The request belongs to the set-up or clean-up that the tests share. */
   readonly isShared?: boolean;
-};
+} & Partial<Pick<Assessment, 'sender' | 'differences' | 'harm'>>;
 
 type Counts = Pick<Outcome, 'failed' | 'tries' | 'plainFailed' | 'plainTries'>;
 
@@ -100,6 +101,11 @@ export function judgedAnew(outcome: Outcome, { tries, failed }: PlainRuns): Outc
   if (outcome.verdict !== 'broken') return outcome;
   const anew = { ...outcome, plainTries: tries, plainFailed: failed };
   return isCause(anew) ? anew : { ...anew, verdict: 'unclear' };
+}
+
+/** The test has passed, and the harm shows in the data alone. */
+export function isSilent({ shown, differences = [] }: Outcome): boolean {
+  return shown.code === 0 && differences.length > 0;
 }
 
 /** The runs speak for the failure as the cause, and are too few to prove it. One end in many does not. */

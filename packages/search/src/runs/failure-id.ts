@@ -18,7 +18,12 @@ export function readId(text: string, kinds: readonly FailureKind[]): Failure | u
   return { name, count: Number(count), kind, ...(isTwice && { times: 2 }) };
 }
 
-/** `create configmap in default#1`, each once. */
+/** `create configmap in default#1`. */
+export function requestOf({ name, count }: Failure): string {
+  return `${name}#${count}`;
+}
+
+/** Each once. */
 export function requestsOf(failures: readonly Failure[]): readonly string[] {
-  return [...new Set(failures.map(({ name, count }) => `${name}#${count}`))];
+  return [...new Set(failures.map(requestOf))];
 }

@@ -2,6 +2,7 @@
 import type { Remedy } from '@corral/kit';
 import type { Failure, ProtocolName, Seen, Vocabulary } from '@corral/witness';
 import type { Attempt } from './attempt.js';
+import type { Examiner } from './examiner.js';
 
 export interface Protocol {
   readonly name: ProtocolName;
@@ -11,13 +12,11 @@ export interface Protocol {
   choose(plain: readonly Attempt[], vocabulary: Vocabulary): Choice;
   /** For a command that passed, and sent nothing that could fail. */
   unasked(plain: readonly Attempt[]): Error;
-  /** False where every test would start a server of its own: then the whole command is the unit of a search. */
-  readonly runsTestsAlone: boolean;
   /** What to do when no request arrives at all; undefined where `unasked` says it. */
   readonly unreachable?: { readonly said: string; readonly remedies: readonly Remedy[] };
-  /** From 0 for the faults that find most bugs, to about 10. Without it, the order of `cases` counts. */
-  tierOf?(failure: Failure, request: Seen | undefined): number;
-  /** Without it, every failed run is a finding. */
+  /** The same for like requests of all tests. Default: by the beginnings of their keys. */
+  shapeOf?(request: Seen): string;
+  /** Without it and without an examiner, every failed run is a finding. */
   signsOf?(shown: Attempt): Signs;
 }
 
@@ -48,14 +47,10 @@ export type Choice = {
   /** Lines for people, before the search. */
   readonly said?: readonly string[];
   readonly spares?: Spares;
-  readonly screen?: Screen;
+  /** From 0 for the faults that find most bugs, to about 10. Without it, the order of `cases` counts. */
+  readonly tierOf?: (failure: Failure, request: Seen | undefined) => number;
+  readonly examiner?: Examiner;
 };
 
 /** Whether a request is the test's own, by what its protocol notes of it. */
 export type Spares = (request: object) => boolean;
-
-/** Runs the command, with that failure or without any. */
-export type RunWith = (failure?: Failure) => Promise<Attempt>;
-
-/** Finds out whose the request of a failure is. Gives what examines it, and nothing for one of the test. */
-export type Screen = (failure: Failure, run: RunWith) => Promise<RunWith | undefined>;

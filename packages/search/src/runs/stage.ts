@@ -1,5 +1,6 @@
 // Where a search runs its commands.
 import type { Failure, Vocabulary } from '@corral/witness';
+import type { Pause } from '@corral/witness/kubernetes';
 import type { Inspector, Invocation } from '../runners/runner.js';
 import type { Attempt } from './attempt.js';
 import type { Spares } from './protocol.js';
@@ -39,6 +40,7 @@ export type RunOptions = {
   readonly failure?: Failure | undefined;
   readonly vocabulary?: Vocabulary | undefined;
   readonly spares?: Spares | undefined;
+  readonly pause?: Pause | undefined;
   /** Ends it when it takes longer. */
   readonly limitMs?: number;
   /** Ends it; default: the command's own. */

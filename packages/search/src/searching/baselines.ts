@@ -7,6 +7,7 @@ import type { Aside } from '../plan/subject.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Stage } from '../runs/stage.js';
 import { named } from './listing.js';
+import { unlessReuseHarms } from './server-reuse.js';
 import type { Session } from './session.js';
 
 /** A test whose race is lost half of the time passes in one of so many, but for three searches in a hundred. */
@@ -24,9 +25,10 @@ export async function takeBaselines(
 ): Promise<boolean> {
   do {
     const order = { limitMs: limitOf(session, subject) };
-    const run = await session.runFairly(stage, subject, order, ({ code }) => code !== 0);
+    let run = await session.runFairly(stage, subject, order, ({ code }) => code !== 0);
     if (run === undefined) break;
     if (splitIntoSubtests(session, subject, run)) return true;
+    if (run.code !== 0) run = await unlessReuseHarms(session, stage, subject, run, order);
     subject.addBaseline(run);
     const reason = unfitBy(run);
     subject.aside = reason && { reason, shown: run };
@@ -116,8 +118,8 @@ function needsMore({ wishes, plan, deadline, share }: Session, subject: Subject)
   if (subject.hasSettledNames || passed.every(({ seen }) => seen.length === 0)) {
     return false;
   }
-  // There the names of requests have to be the same on every machine, or a protocol compares the runs.
-  const isExact = only.length > 0 || share.hasFault !== undefined || !protocol.runsTestsAlone;
+  // There the names of requests have to be the same on every machine.
+  const isExact = only.length > 0 || share.hasFault !== undefined;
   return isExact || isCheap;
 }
 

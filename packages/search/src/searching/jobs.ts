@@ -20,6 +20,7 @@ export class Jobs {
   /** The tests whose baseline runs have ended. */
   readonly #known = new Set<Subject>();
   readonly #busy = new Map<Step, Promise<unknown>>();
+  readonly #said = new Set<string>();
   #stages: Stage[];
   #isWidened = false;
   #hasNamedVictims = false;
@@ -106,7 +107,10 @@ export class Jobs {
     const { say, kill } = wishes;
     if (!plan.subjects.includes(subject)) return;
     this.#known.add(subject);
-    for (const line of subject.choice?.said ?? []) say(`${line}\n`);
+    for (const line of subject.choice?.said ?? []) {
+      if (!this.#said.has(line)) say(`${line}\n`);
+      this.#said.add(line);
+    }
     const isKillable = subject.requests.some((one) => one.isKillable && one.sort === 'write');
     const isOnly = plan.subjects.length === 1 && subject.requests.length > 0;
     if (kill !== undefined && !this.#hasNamedVictims && (isKillable || isOnly)) {

@@ -28,10 +28,10 @@ const wholeCommand: Listing = { runner: undefined, tests: [undefined] };
 
 /** Throws ClusterError E_USAGE where the user relies on a list, and there is none. */
 export async function listTests(wishes: WholeSearch, place: Place): Promise<Listing> {
-  const { suite, protocol, only, say } = wishes;
+  const { suite, only, say } = wishes;
   if (suite === undefined) return wholeCommand;
   const isAskedFor = suite.test !== undefined || suite.runner !== undefined;
-  if (!isAskedFor && (only.length > 0 || !protocol.runsTestsAlone)) return wholeCommand;
+  if (!isAskedFor && only.length > 0) return wholeCommand;
   const { command, cwd, env } = suite;
   const runner = suite.runner ?? runnerOf(command, suite);
   try {

@@ -25,18 +25,28 @@ export function lineOfBaseline({ plan }: Session, subject: Subject): string {
 export function lineOfTrial(session: Session, subject: Subject, trial: Trial): string {
   const { subjects, waiting } = session.plan;
   const outcomes = session.outcomes();
-  const outcome = outcomes.find(({ shown }) => shown === trial.outcome.shown) ?? trial.outcome;
-  const { verdict, failure, shown } = outcome;
-  const rank = outcome.failed === 0 ? undefined : session.ranker(outcomes)(outcome).rank;
+  const outcome = session.outcomesOf(subject)[subject.trials.indexOf(trial)] ?? trial.outcome;
+  const { verdict, failure, shown, sender = 'application' } = outcome;
+  const rank =
+    outcome.failed === 0 || sender === 'test' ? undefined : session.ranker(outcomes)(outcome).rank;
   const isOpen = rank === 'finding' && verdict !== 'broken';
   const mark =
-    rank === undefined ? (verdict === 'survived' ? '✓' : '-') : isOpen ? '?' : marks[rank];
+    rank === undefined
+      ? verdict === 'survived' && sender === 'application'
+        ? '✓'
+        : '-'
+      : isOpen
+        ? '?'
+        : marks[rank];
   const isAlone = subjects.length === 1;
   const tests = isAlone
     ? ''
     : `tests ${subjects.length - waiting.length} done, ${waiting.length} left; `;
   const left = session.plan.left().filter(({ planned }) => planned.depth === 'case').length;
   const died = verdict === 'missed' && shown.code !== 0 ? ', failed before the fault' : '';
+  const whose = { application: '', test: ", the test's request", unknown: ', sender unknown' }[
+    sender
+  ];
   const name = isAlone ? '' : `${nameOf(subject)}: `;
-  return `  ${mark} ${name}${idOf(failure)}${died}   (${tests}faults ${outcomes.length} done, ${left} left)\n`;
+  return `  ${mark} ${name}${idOf(failure)}${died}${whose}   (${tests}faults ${outcomes.length} done, ${left} left)\n`;
 }

@@ -12,12 +12,14 @@ export function resultsOf(session: Session, jobs: Jobs, runner: string | undefin
   const needed = new Set(plan.needed(left));
   const untried = (targets: readonly Target[]): readonly Untried[] =>
     targets.map(({ subject, planned }) => ({ ...planned.failure, test: subject.test?.id }));
-  const outcomes = session.outcomes();
+  const all = session.outcomes();
+  const outcomes = all.filter(({ sender }) => sender !== 'test');
+  const hitTest = all.flatMap(({ sender, failure }) => (sender === 'test' ? failure : []));
   const tried = plan.subjects.filter(({ trials }) => trials.length > 0);
   return findingsOf(outcomes, untried([...needed]), wishes.accepted, {
     rank: session.ranker(outcomes),
     similar: untried(left.filter((one) => !needed.has(one))),
-    ofTest: plan.subjects.flatMap(({ ofTest }) => ofTest),
+    ofTest: [...hitTest, ...plan.subjects.flatMap(({ ofTest }) => ofTest)],
     failsAlone: tried.length > 0 && tried.every(({ isRacy }) => isRacy),
     problems: jobs.problems,
     coverage: coverageOf(session, jobs, left, runner),
@@ -25,16 +27,17 @@ export function resultsOf(session: Session, jobs: Jobs, runner: string | undefin
 }
 
 function coverageOf(
-  { plan, deadline, wishes }: Session,
+  session: Session,
   jobs: Jobs,
   left: readonly Target[],
   runner: string | undefined,
 ): Coverage {
+  const { plan, deadline, wishes } = session;
   const { subjects } = plan;
   const known = subjects.filter((one) => jobs.isKnown(one));
   const unrun = subjects.filter((one) => !jobs.isKnown(one));
-  const isFaulted = ({ trials }: Subject): boolean =>
-    trials.some(({ outcome }) => outcome.tries > 0);
+  const isFaulted = (one: Subject): boolean =>
+    session.outcomesOf(one).some(({ tries, sender }) => tries > 0 && sender !== 'test');
   const waiting = new Set(left.map(({ subject }) => subject));
   const isIdle = (one: Subject): boolean =>
     one.aside === undefined && one.trials.length === 0 && !waiting.has(one);

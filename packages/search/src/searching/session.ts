@@ -1,6 +1,7 @@
 // What the steps of a search share, and the one way in which they run a test.
 import type { Failure, Vocabulary } from '@corral/witness';
-import { rankerOf, strictRanker } from '../findings/rank.js';
+import type { Pause } from '@corral/witness/kubernetes';
+import { rankerOf, rankingBy, strictRanker } from '../findings/rank.js';
 import type { Ranker } from '../findings/rank.js';
 import { Plan } from '../plan/plan.js';
 import type { Share } from '../plan/shard.js';
@@ -9,10 +10,10 @@ import type { TestResult } from '../runners/runner.js';
 import { linesOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Deadline } from '../runs/deadline.js';
-import { judgedAnew } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import type { Ran, Stage } from '../runs/stage.js';
 import { Turns } from '../runs/turns.js';
+import { assessedOutcome } from './assessed.js';
 import type { WholeSearch } from './wishes.js';
 
 export type Order = {
@@ -21,9 +22,17 @@ export type Order = {
   readonly vocabulary?: Vocabulary;
   /** No other run may be under way. */
   readonly isAlone?: boolean;
+  readonly pause?: Pause | undefined;
+  /** Default: as the test needs it. */
+  readonly needsNewServer?: boolean;
   /** Default: by the test's baseline. */
   readonly limitMs?: number;
 };
+
+/** A pause lasts up to twice its quiet time. */
+const pauseFactor = 2;
+/** When so many tests have needed a new server, the others get one without being tried on a reused one. */
+const newServersLeast = 2;
 
 export class Session {
   readonly wishes: WholeSearch;
@@ -40,7 +49,7 @@ export class Session {
     this.share = share;
   }
 
-  /** A test has started a server of its own, so no runs go side by side any more. */
+  /** A test has started a server of its own, or listens at a fixed port, so no runs go side by side any more. */
   get isSerial(): boolean {
     return this.#isSerial;
   }
@@ -51,7 +60,10 @@ export class Session {
     if (order.isAlone === true || subject.runsAlone || this.#isSerial)
       return this.#turns.alone(work);
     const { result, hadCompany } = await this.#turns.share(work);
-    if (result?.hasOwnServer === true) {
+    const [port] = result?.fixedPorts ?? [];
+    if (result?.hasOwnServer === true || port !== undefined) {
+      if (port !== undefined && !this.isSerial && this.wishes.jobs > 1)
+        this.wishes.say(oneJobFor(port));
       this.#isSerial = true;
       if (hadCompany) return this.#turns.alone(work);
     }
@@ -85,20 +97,25 @@ export class Session {
   }
 
   outcomesOf(subject: Subject): readonly Outcome[] {
-    return subject.trials.map(({ outcome, planned }) => ({
-      ...judgedAnew(outcome, subject.plain),
-      isShared: this.plan.isShared(planned, subject),
+    return subject.trials.map((trial) => ({
+      ...assessedOutcome(subject, trial, this.wishes),
+      isShared: this.plan.isShared(trial.planned, subject),
     }));
   }
 
   ranker(outcomes = this.outcomes()): Ranker {
     const { isStrict = false, only, protocol } = this.wishes;
-    return isStrict || only.length > 0 ? strictRanker : rankerOf(protocol, outcomes);
+    const usual = isStrict || only.length > 0 ? strictRanker : rankerOf(protocol, outcomes);
+    return (one) =>
+      one.harm === undefined ? usual(one) : rankingBy(one.harm.evidence, one.harm.said);
   }
 
   async #runNow(stage: Stage, subject: Subject, order: Order): Promise<Attempt | undefined> {
     const { deadline } = this;
-    const { failure, limitMs = this.wishes.limitMs ?? subject.limitMs } = order;
+    const { failure, pause, limitMs = this.wishes.limitMs ?? subject.limitMs } = order;
+    const isCommon =
+      this.plan.subjects.filter((one) => one.needsNewServer).length >= newServersLeast;
+    if (isCommon && subject.baselines.length === 0) subject.needsNewServer = true;
     const vocabulary = order.vocabulary ?? (subject.choice && subject.vocabulary);
     if (deadline.isOver) return undefined;
     const started = subject.test?.start();
@@ -108,7 +125,9 @@ export class Session {
       failure,
       vocabulary,
       spares: subject.choice?.spares,
-      limitMs,
+      pause,
+      needsNewServer: order.needsNewServer ?? subject.needsNewServer,
+      limitMs: limitMs + pauseFactor * (pause?.quietMs ?? 0),
       signal: deadline.signal,
     });
     if (deadline.signal.aborted) return undefined;
@@ -123,6 +142,7 @@ export class Session {
       protocol: this.wishes.protocol.name,
       test: subject.test?.id,
       result,
+      pause,
       baseline: subject.plain.shown && { ...subject.plain.shown, baseline: undefined },
     };
   }
@@ -132,6 +152,14 @@ export class Session {
 function codeOf({ code, isHung }: Ran, result: TestResult | undefined): number {
   if (result?.status === 'skipped' && !isHung) return 0;
   return code === 0 && result?.status === 'failed' ? 1 : code;
+}
+
+function oneJobFor(port: number): string {
+  const hint =
+    port === 8080
+      ? ' (Metrics: metricsserver.Options{BindAddress: "0"} turns off that of controller-runtime)'
+      : '';
+  return `one job at a time: the tests listen on port ${port}${hint}\n`;
 }
 
 export function nameOf({ test }: Subject): string {

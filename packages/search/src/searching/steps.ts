@@ -57,7 +57,7 @@ function unprovenIn(session: Session, isFree: (subject: Subject) => boolean) {
   );
   const rank = session.ranker(all.map(({ outcome }) => outcome));
   const failed = all
-    .filter(({ outcome }) => outcome.failed > 0)
+    .filter(({ outcome }) => outcome.failed > 0 && outcome.sender !== 'test')
     .map((one) => ({ ...one, ranking: rank(one.outcome) }))
     .filter(({ ranking }) => ranking.rank !== 'passed-up');
   const proven = failed.filter(({ outcome }) => outcome.verdict === 'broken');
@@ -67,7 +67,7 @@ function unprovenIn(session: Session, isFree: (subject: Subject) => boolean) {
     .filter(({ subject, outcome, trial, ranking }) => {
       if (outcome.verdict === 'broken' || !isFree(subject)) return false;
       // A baseline run that has failed since may have taken its proof away.
-      const isDue = trial.confirmedAt === undefined || trial.outcome.verdict === 'broken';
+      const isDue = trial.isConfirmed !== true || trial.outcome.verdict === 'broken';
       return isDue && (wishes.only.length > 0 || !assertions.has(assertionKey(outcome, ranking)));
     })
     .toSorted(

@@ -1,14 +1,16 @@
 // The runs of a test with a fault: the first one, and those that prove the fault to be the cause of a failure.
 import { isDeepStrictEqual } from 'node:util';
-import type { Failure } from '@corral/witness';
+import { rankingBy } from '../findings/rank.js';
 import { pairOf } from '../plan/pairs.js';
 import type { Target } from '../plan/plan.js';
 import type { Subject, Trial } from '../plan/subject.js';
 import { isReached, isUntouched } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import { confirm, outcomeOf } from '../runs/examine.js';
-import type { RunWith } from '../runs/protocol.js';
+import type { NextRun } from '../runs/examiner.js';
+import { requestOf } from '../runs/failure-id.js';
 import type { Stage } from '../runs/stage.js';
+import { assessedOutcome, assessmentOf } from './assessed.js';
 import { creditCompiling, planFaults } from './baselines.js';
 import type { Order, Session } from './session.js';
 
@@ -16,9 +18,8 @@ import type { Order, Session } from './session.js';
 const racyTries = 3;
 /** A test that has failed so often before its fault gets no more. */
 const deathsMost = 3;
-
-/** Thrown through a protocol's screen, which knows no end of the search. */
-class Over extends Error {}
+/** Of the runs that an examiner asks for, so many may be of no use. */
+const wastedMost = 4;
 
 /** Undefined where the fault has no outcome: the search is over, or the test's faults were planned anew. */
 export async function tryFault(
@@ -29,15 +30,11 @@ export async function tryFault(
   const { subject, planned } = target;
   const { failure } = planned;
   const { vocabulary } = subject;
-  const run = await runnerFor(session, stage, subject, failure, {});
-  if (run === 'of-test') {
-    subject.ofTest.push(failure);
-    session.plan.drop(target);
-    return undefined;
-  }
-  let shown = await run(failure);
+  const run = (): Promise<Attempt | undefined> =>
+    session.runFairly(stage, subject, { failure }, hasDied);
+  let shown = await run();
   for (let i = 1; i < racyTries && subject.isRacy && shown && !isReached(shown); i += 1) {
-    shown = await run(failure);
+    shown = await run();
   }
   if (shown === undefined) return undefined;
   if (shown.result?.isRetried === true && shown.code === 0) {
@@ -47,12 +44,18 @@ export async function tryFault(
   }
   creditCompiling(session, subject, shown);
   if (isUntouched(shown) && hasLearnedFrom(session, subject, shown)) return undefined;
-  const trial = { outcome: outcomeOf(failure, shown, subject.plain), planned, vocabulary };
+  const outcome = outcomeOf(failure, shown, subject.plain);
+  const trial: Trial = { outcome, planned, vocabulary, repeats: [] };
   subject.trials.push(trial);
   session.plan.done(target, !hasDied(shown));
-  const pair = session.wishes.only.length > 0 ? undefined : pairOf(trial.outcome);
+  await examine(session, stage, { subject, trial }, ({ isUrgent }) => isUrgent === true);
+  const assessed = assessedOutcome(subject, trial, session.wishes);
+  if (assessed.sender === 'test') leaveToTest(subject, trial);
+  const mayPair =
+    session.wishes.only.length === 0 && (assessed.sender ?? 'application') === 'application';
+  const pair = mayPair ? pairOf(assessed) : undefined;
   if (pair !== undefined) subject.planned.push(subject.toPlanned(pair, 'pair', planned.tier));
-  const deaths = subject.trials.filter(({ outcome }) => hasDied(outcome.shown));
+  const deaths = subject.trials.filter((one) => hasDied(one.outcome.shown));
   if (deaths.length === deathsMost && !subject.isRacy) subject.aside = { reason: 'flaky', shown };
   return trial;
 }
@@ -64,11 +67,61 @@ export async function confirmTrial(
   subject: Subject,
   trial: Trial,
 ): Promise<void> {
+  const { outcome, vocabulary, repeats } = trial;
+  const before = repeats.length;
+  await examine(session, stage, { subject, trial, isAlone: true }, () => true);
+  if (outcome.failed > 0) {
+    const { harm } = assessmentOf(subject, trial, session.wishes) ?? {};
+    const isToReview = harm !== undefined && rankingBy(harm.evidence, '').rank !== 'finding';
+    // Its proof can wait for time that is left.
+    if (isToReview && repeats.length > before) return;
+    trial.outcome = await confirm(
+      outcome,
+      async (failure) => {
+        const order = { failure, vocabulary, isAlone: true };
+        const run = await session.runFairly(stage, subject, order, hasDied);
+        if (failure === undefined && run?.code === 0) subject.addReference(run);
+        return run;
+      },
+      subject.plain,
+    );
+  }
+  trial.isConfirmed = true;
+}
+
+/** Makes the runs that the protocol's examiner asks for, while they are `isWanted`. */
+async function examine(
+  session: Session,
+  stage: Stage,
+  { subject, trial, isAlone = false }: { subject: Subject; trial: Trial; isAlone?: boolean },
+  isWanted: (next: NextRun) => boolean,
+): Promise<void> {
   const { outcome, vocabulary } = trial;
-  const order = { vocabulary, isAlone: true };
-  const run = await runnerFor(session, stage, subject, outcome.failure, order);
-  if (run !== 'of-test') trial.outcome = await confirm(outcome, run, subject.plain);
-  trial.confirmedAt = subject.plain.failed;
+  for (let wasted = 0; wasted < wastedMost;) {
+    const { next } = assessmentOf(subject, trial, session.wishes) ?? {};
+    if (next === undefined || !isWanted(next)) return;
+    const { hasFault, pause } = next;
+    const order: Order = {
+      failure: hasFault ? outcome.failure : undefined,
+      pause,
+      vocabulary,
+      isAlone,
+    };
+    const run = await session.run(stage, subject, order);
+    if (run === undefined) return;
+    // A test that is made to wait may miss a passing state, and fail for that.
+    if (hasFault ? !isReached(run) : run.code !== 0 && pause === undefined) wasted += 1;
+    else if (hasFault) trial.repeats.push(run);
+    else subject.addReference(run, { isNeeded: true });
+  }
+}
+
+/** Its other faults would hit the test, too. */
+function leaveToTest(subject: Subject, { outcome }: Trial): void {
+  const isAtIt = ({ failure }: Subject['planned'][number]): boolean =>
+    requestOf(failure) === requestOf(outcome.failure);
+  subject.ofTest.push(...subject.planned.filter(isAtIt).map(({ failure }) => failure));
+  subject.planned = subject.planned.filter((one) => !isAtIt(one));
 }
 
 /** True if that is news. A single test keeps its faults: `confirm` allows for its flakiness. */
@@ -95,30 +148,4 @@ function hasLearnedFrom(session: Session, subject: Subject, run: Attempt): boole
   const isSame = isDeepStrictEqual(before, subject.vocabulary);
   subject.planned.push(...planned.filter(({ depth }) => depth === 'pair'));
   return !isSame;
-}
-
-type Run = (failure?: Failure) => Promise<Attempt | undefined>;
-
-async function runnerFor(
-  session: Session,
-  stage: Stage,
-  subject: Subject,
-  failure: Failure,
-  order: Order,
-): Promise<Run | 'of-test'> {
-  const run: Run = (next) =>
-    session.runFairly(stage, subject, { ...order, failure: next }, hasDied);
-  // A fault that somebody names is tried, whoever sends its request.
-  const screen = session.wishes.only.length > 0 ? undefined : subject.choice?.screen;
-  if (screen === undefined) return run;
-  const runOrThrow: RunWith = async (next) => (await run(next)) ?? Promise.reject(new Over());
-  const unlessOver = (error: unknown): undefined => {
-    if (error instanceof Over) return undefined;
-    throw error;
-  };
-  const screened = await screen(failure, runOrThrow).catch((error: unknown) => {
-    unlessOver(error);
-    return runOrThrow;
-  });
-  return screened === undefined ? 'of-test' : (next) => screened(next).catch(unlessOver);
 }

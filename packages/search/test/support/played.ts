@@ -76,8 +76,8 @@ export async function searchPlayed(
     protocol: {
       ...protocol,
       choose(plain, vocabulary) {
-        const { cases, similar, races } = protocol.choose(plain, vocabulary);
-        return { cases: cases.filter(isWanted), similar: similar.filter(isWanted), races };
+        const { cases, similar, ...rest } = protocol.choose(plain, vocabulary);
+        return { cases: cases.filter(isWanted), similar: similar.filter(isWanted), ...rest };
       },
     },
     open: () => Promise.resolve({ run }),

@@ -42,6 +42,11 @@ export class KubernetesWitness {
     return this.#run.usesDirect;
   }
 
+  /** See `KubernetesRun.fixedPorts`. */
+  get fixedPorts(): readonly number[] {
+    return [...this.#run.fixedPorts];
+  }
+
   /**
    * A new run begins: connections of the last one end, `seen` is empty, and `failure` hits once. Resolves when no write of the
    * last one is under way.

@@ -24,16 +24,38 @@ function socketAt({ client, ours }: Ports): string | undefined {
   const [local, remote] = [client, ours].map((port) => {
     return `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   }) as [string, string];
+  for (const { from, to, link } of sockets()) {
+    if (from.endsWith(local) && to.endsWith(remote)) return link;
+  }
+  return undefined;
+}
+
+/** The ports at which a process listens, without those of the range that the system chooses from. */
+export function fixedPortsOf(pid: number): readonly number[] {
+  const range = readable(() => readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'latin1'));
+  const [least = 32_768, most = 60_999] = range?.trim().split(/\s+/).map(Number) ?? [];
+  const own = new Set(linksOf(pid));
+  return [...sockets()]
+    .filter(({ isListening, link }) => isListening && own.has(link))
+    .map(({ from }) => parseInt(from.slice(from.lastIndexOf(':') + 1), 16))
+    .filter((port) => port < least || port > most);
+}
+
+/** Addresses are hexadecimal. */
+function* sockets(): Generator<{ from: string; to: string; link: string; isListening: boolean }> {
   // Clients in Java use sockets of IPv6 for both.
   for (const file of ['/proc/net/tcp', '/proc/net/tcp6']) {
     const [, ...lines] = readable(() => readFileSync(file, 'latin1').split('\n')) ?? [];
     for (const line of lines) {
-      const [, from = '', to = '', , , , , , , inode = '0'] = line.trim().split(/\s+/);
-      const isIt = from.endsWith(local) && to.endsWith(remote);
-      if (isIt && inode !== '0') return `socket:[${inode}]`;
+      const [, from = '', to = '', state, , , , , , inode = '0'] = line.trim().split(/\s+/);
+      if (inode !== '0') yield { from, to, link: `socket:[${inode}]`, isListening: state === '0A' };
     }
   }
-  return undefined;
+}
+
+function linksOf(pid: number): readonly (string | undefined)[] {
+  const descriptors = readable(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
+  return descriptors.map((one) => readable(() => readlinkSync(`/proc/${pid}/fd/${one}`)));
 }
 
 function ownerOf(socket: string): number | undefined {
@@ -43,12 +65,7 @@ function ownerOf(socket: string): number | undefined {
     .map(Number)
     .filter(Number.isInteger)
     .toSorted((a, b) => b - a);
-  return newest.find((pid) => {
-    const descriptors = readable(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
-    return descriptors.some(
-      (one) => readable(() => readlinkSync(`/proc/${pid}/fd/${one}`)) === socket,
-    );
-  });
+  return newest.find((pid) => linksOf(pid).includes(socket));
 }
 
 export function parentOf(pid: number): number | undefined {

@@ -70,6 +70,11 @@ export abstract class Run {
     return this.#seen;
   }
 
+  /** On the time axis of `seen`. */
+  protected get elapsedMs(): number {
+    return this.clock.now() - this.#begun;
+  }
+
   /** An exception of the proxy's own code has cost a client its request. */
   broke(cause: unknown): void {
     const message = `the fault-injection proxy failed and dropped a connection: ${errorMessage(cause)}; this is a bug in Corral, please report it`;

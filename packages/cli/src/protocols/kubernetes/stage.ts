@@ -34,7 +34,7 @@ export class KubernetesStage implements OpenStage {
   }
 
   async run(run: RunOptions = {}): Promise<Attempt> {
-    const { failure, vocabulary, spares } = run;
+    const { failure, vocabulary, spares, pause, inspector } = run;
     const { witness, variables } = this.#testbed;
     const clients = { kill: this.#options.kill, isNamed: true };
     await witness.begin({ isNoted: false });
@@ -49,12 +49,14 @@ export class KubernetesStage implements OpenStage {
         witness.begin({
           clients,
           spares,
+          pause,
+          look: inspector && (() => inspector.look()),
           ...(failure && { failure }),
           ...(vocabulary && { vocabulary }),
         }),
     });
-    const { usesDirect, seen } = witness;
-    return { ...ran, protocol: 'kubernetes', failure, usesDirect, seen: [...seen] };
+    const { usesDirect, seen, fixedPorts } = witness;
+    return { ...ran, protocol: 'kubernetes', failure, usesDirect, fixedPorts, seen: [...seen] };
   }
 
   requestsSoFar(): number {

@@ -3,11 +3,13 @@ import { escapeHtml } from '@corral/checker';
 import { assertionOf, placeOf } from '../../findings/assertion.js';
 import type { Finding } from '../../findings/findings.js';
 import type { Attempt } from '../../runs/attempt.js';
+import type { Outcome } from '../../runs/examine.js';
 import { idOf } from '../../runs/failure-id.js';
 import { adviceOn } from '../advice.js';
 import { againWith } from '../again.js';
 import type { Origin } from '../again.js';
 import { asTest } from '../as-test.js';
+import { diffOf, differencesSaid } from '../differences.js';
 import { howItEnded, wordsOf } from '../words.js';
 import { drawRuns } from './picture.js';
 
@@ -33,7 +35,7 @@ export function renderFinding(finding: Finding, told: Told): string {
     `<section class="finding" id="${id}" aria-labelledby="${id}-name">`,
     `<h2 id="${id}-name"><b>✗</b> ${escapeHtml(wordsOf(outcome).story)}</h2>`,
     name,
-    `<div class="facts">${renderHarm(shown)}`,
+    `<div class="facts">${renderHarm(outcome)}`,
     `<div>${sentences.map((line) => `<p>${escapeHtml(line)}</p>`).join('')}</div></div>`,
     drawRuns(shown, shown.baseline ?? plain, `${id}-difference`),
     renderCode('Again', againWith(outcome, told)),
@@ -52,16 +54,21 @@ function renderCode(where: string, code: string): string {
 /** What was lost or doubled, in the output of most test runners. They explain their signs in such a line, too. */
 const isChange = /^\s*[-+] (?!\s*(?:actual|expected|received)\b)/i;
 
-function renderHarm(shown: Attempt): string {
+function renderHarm({ shown, differences = [] }: Outcome): string {
   const assertion = assertionOf(shown);
   const tests = assertion.tests.map((test) => `<b>${escapeHtml(test)}</b>`);
-  const reason = assertion.message.map((line) => {
-    const text = escapeHtml(line);
-    return isChange.test(line) ? `<b>${text}</b>` : text;
-  });
   const names = tests.length === 0 ? '' : `: ${tests.join(', ')}`;
   const place = placeOf(assertion);
   const where = place === undefined ? '' : `, at <code>${escapeHtml(place)}</code>`;
-  const why = reason.length === 0 ? '' : `<pre>${reason.join('\n')}</pre>`;
+  const diff =
+    differences.length === 0 ? '' : `<p>${differencesSaid}</p>${renderLines(diffOf(differences))}`;
+  const why = renderLines(assertion.message) + diff;
   return `<div class="harm"><p>Your test ${howItEnded(shown)}${names}${where}</p>${why}</div>`;
+}
+
+function renderLines(lines: readonly string[]): string {
+  const marked = lines.map((line) =>
+    isChange.test(line) ? `<b>${escapeHtml(line)}</b>` : escapeHtml(line),
+  );
+  return lines.length === 0 ? '' : `<pre>${marked.join('\n')}</pre>`;
 }

@@ -8,7 +8,15 @@ import { isSuspect } from '../../runs/examine.js';
 import { againWith } from '../again.js';
 import type { Origin } from '../again.js';
 import { briefly, lineOfAside, sentenceOnTests, sentenceOnTime } from '../coverage.js';
-import { labelOf, passedUpSaid, ratesOf, whyMissed, wordsOf } from '../words.js';
+import {
+  harmOf,
+  labelOf,
+  passedUpSaid,
+  ratesOf,
+  senderAdviceOn,
+  whyMissed,
+  wordsOf,
+} from '../words.js';
 import { arrowSymbols } from './arrow-symbols.js';
 import { renderFinding } from './finding.js';
 import { pictureStyle } from './style.js';
@@ -42,6 +50,9 @@ export function writeFindingsPage(
     ),
     renderToReview(found.toReview.filter(isFresh), origin),
     ...restOf(found),
+    ...senderAdviceOn(found, command).map((line, i) =>
+      i === 0 ? `<p>${escapeHtml(line)}</p>` : `<pre class="command">${escapeHtml(line)}</pre>`,
+    ),
   ];
   writeFileSync(path, htmlPage(title, body, pictureStyle));
 }
@@ -52,7 +63,7 @@ function renderToReview(toReview: readonly Finding[], origin: Origin): string {
     const more = alike.length === 0 ? '' : `, and ${alike.length} more`;
     return [
       `<h3><code>${escapeHtml(labelOf(outcome))}</code>${more}</h3>`,
-      `<p>${escapeHtml(briefly(outcome.shown))}</p>`,
+      `<p>${escapeHtml(harmOf(outcome))}</p>`,
       `<p>${escapeHtml(`${ranking.said}; ${ratesOf(outcome)}`)}</p>`,
       `<pre class="command">${escapeHtml(againWith(outcome, origin))}</pre>`,
     ].join('');
@@ -66,6 +77,7 @@ function restOf(found: Findings): readonly string[] {
   const lists: readonly (readonly [string, readonly string[]])[] = [
     ['Survived', found.survived.map(labelOf)],
     ['Passed up', passedUp.map((one) => `${labelOf(one)}: ${briefly(one.shown)}`)],
+    ["Not counted, at requests that may be the test's own", found.unattributed.map(labelOf)],
     ['No clear result', found.unclear.filter((one) => !isSuspect(one)).map(labelOf)],
     ['Not injected', found.missed.map((one) => `${labelOf(one)}: ${whyMissed(one)}`)],
     ['Accepted', accepted.flatMap(outcomesOf).map(labelOf)],
@@ -73,7 +85,7 @@ function restOf(found: Findings): readonly string[] {
     ['No time for these tests', coverage?.unrun.map((test) => test ?? 'the command') ?? []],
     ['No time for these faults', found.untried.map(labelOf)],
     ['Not tried, at similar requests', found.similar.map(labelOf)],
-    ['Not tried, at requests that your test seems to send', found.ofTest.map(labelOf)],
+    ['Left out, at requests that your test seems to send', found.ofTest.map(labelOf)],
   ];
   const sentences = [
     passedUp.length === 0 ? undefined : `↑ ${passedUpSaid(passedUp.length)}`,

@@ -6,15 +6,16 @@ import type { Vocabulary } from '../../names/vocabulary.js';
 import { overtakenWithin } from '../../names/races.js';
 import { isOfTest } from './roles.js';
 import type { Roles } from './roles.js';
-import { isAside } from './seen.js';
+import { isAside, isOfEnvtest, mayBeTest } from './seen.js';
 import type { KubernetesSeen } from './seen.js';
+import { isOfInformer } from './times.js';
 
 export type Cases = {
   readonly cases: readonly Failure[];
   /** Of other requests of the same classes. */
   readonly similar: readonly Failure[];
   readonly races: readonly Failure[];
-  /** Names of requests that come through a client which the test uses, too. */
+  /** Names of requests that may be the test's, since it uses the same client. */
   readonly shared: ReadonlySet<string>;
 };
 
@@ -28,9 +29,6 @@ type Kind = {
   readonly ofSorts?: boolean;
 };
 
-/** It installs and removes these. */
-const ofEnvtest = /^(customresourcedefinitions\.|\w+webhookconfigurations\.)/;
-
 /** From runs without a failure. */
 export function casesOf(
   runs: readonly (readonly KubernetesSeen[])[],
@@ -43,21 +41,38 @@ export function casesOf(
   const ids = numbered.map((run) => new Set(run.map(idOf)));
   // An operator reconciles as often as it finds time: only what came in each run comes again.
   const sure = (numbered.at(-1) ?? []).filter((one) => ids.every((run) => run.has(idOf(one))));
-  const requests = sure.filter((one) => !isAside(one) && !isSetUp(one, sure));
-  const classes = kindsFor(requests, roles).flatMap((kind) => classesOf(kind, requests));
-  const races = racesIn(requests, runs.at(-1) ?? [], roles);
-  const shared = requests.filter(
-    (one) => roles.shared.includes(one.caller.name) && one.sort !== 'event',
-  );
+  const all = sure.filter((one) => !isAside(one) && !isSetUp(one, sure));
+  const shared = all.filter((one) => isInDoubt(one, sure, roles));
+  const lastWork = all.findLast((one) => one.verb !== 'delete' && one.sort !== 'event');
+  // No check follows a fault in the clean-up.
+  const isCleanUp = (one: Request): boolean =>
+    one.phase === 'clean-up' ||
+    (shared.includes(one) && one.verb === 'delete' && one.at > (lastWork?.at ?? 0));
+  const requests = all.filter((one) => !isCleanUp(one));
+  const kinds = kindsFor(all, shared.length > 0);
+  const classes = kinds.flatMap((kind) => classesOf(kind, requests));
+  const late = all.filter((one) => isCleanUp(one) && !shared.includes(one));
+  const races = racesIn(requests, runs.at(-1) ?? [], shared);
   return {
     cases: [...classes.flatMap(({ ends }) => ends), ...races.flatMap((some) => some.slice(0, 1))],
     similar: [
       ...classes.flatMap(({ others }) => others),
       ...races.flatMap((some) => some.slice(1)),
+      ...kinds.flatMap((kind) => classesOf(kind, late)).flatMap(({ ends }) => ends),
     ],
     races: races.flat(),
     shared: new Set(shared.map(({ name }) => name)),
   };
+}
+
+/** It came through a client that the test uses, too, and nothing tells who sent it. */
+export function isInDoubt(
+  request: KubernetesSeen,
+  seen: readonly KubernetesSeen[],
+  { shared }: Roles,
+): boolean {
+  const { sender, caller } = request;
+  return sender === undefined && shared.includes(caller.name) && !isOfInformer(request, seen);
 }
 
 function ofOperator(
@@ -82,12 +97,12 @@ function ofOperator(
  */
 function isSetUp(request: Request, all: readonly Request[]): boolean {
   const fills = ({ verb }: Request): boolean => verb === 'list' || verb === 'watch';
-  if (!request.caller.isTest || fills(request)) return false;
+  if (!mayBeTest(request.caller) || request.sender !== undefined || fills(request)) return false;
   const first = all.find(fills);
-  return ofEnvtest.test(request.resource) || (first !== undefined && request.at < first.at);
+  return isOfEnvtest(request) || (first !== undefined && request.at < first.at);
 }
 
-function kindsFor(requests: readonly Request[], { shared }: Roles): readonly Kind[] {
+function kindsFor(requests: readonly Request[], isShared: boolean): readonly Kind[] {
   const watched = new Set(requests.flatMap((one) => (one.sort === 'watch' ? one.resource : [])));
   const isWrite = ({ sort }: Request): boolean => sort === 'write';
   const isTaken = (one: Request): boolean => isWrite(one) && (one.wrote ?? []).length > 0;
@@ -104,7 +119,7 @@ function kindsFor(requests: readonly Request[], { shared }: Roles): readonly Kin
     { kind: 'watch-ended', suits: isEvent, ofSorts: true },
     { kind: 'throttled', suits: isAnswered, ofSorts: true },
     // The test would lose its server, too.
-    { kind: 'restarted', suits: (one) => isWrite(one) && shared.length === 0, ofSorts: true },
+    { kind: 'restarted', suits: (one) => isWrite(one) && !isShared, ofSorts: true },
   ];
 }
 
@@ -125,16 +140,20 @@ function classesOf(
 function racesIn(
   requests: readonly Request[],
   run: readonly KubernetesSeen[],
-  { shared }: Roles,
+  shared: readonly Request[],
 ): readonly (readonly Failure[])[] {
   const races = requests.flatMap((request) => {
-    const { name, count, at, caller, keys = [] } = request;
+    const { name, count, at, keys = [] } = request;
     const isOther = (one: KubernetesSeen): boolean =>
-      one.client !== request.client ||
-      (shared.includes(caller.name) && one.class !== request.class);
+      one.client !== request.client || (shared.includes(request) && one.class !== request.class);
     if (request.sort !== 'write' || !request.isOfOne) return [];
     const rival = run.find(
-      (one) => one.at > at && isOther(one) && haveCommonKeys(one.wrote ?? [], keys),
+      // A write that is held until the clean-up only shows that the test does not wait for it.
+      (one) =>
+        one.at > at &&
+        one.phase !== 'clean-up' &&
+        isOther(one) &&
+        haveCommonKeys(one.wrote ?? [], keys),
     );
     if (rival === undefined) return [];
     const withinMs = overtakenWithin(rival.at - at);

@@ -1,5 +1,5 @@
 // Which clients of a run are the operator, and which the test.
-import { isAside } from './seen.js';
+import { isAside, mayBeTest } from './seen.js';
 import type { Caller, Facts, KubernetesSeen } from './seen.js';
 
 /** Names of callers. */
@@ -10,6 +10,8 @@ export type Roles = {
   readonly others: readonly string[];
   /** Also for a caller that no run has shown, as one whose user is made up anew each time. */
   readonly isOperator: (caller: Caller) => boolean;
+  /** An operator runs in the test's process, so what the test does not send there is the operator's, by any client. */
+  readonly isInTest?: boolean;
 };
 
 export type Hints = {
@@ -18,6 +20,10 @@ export type Hints = {
   /** A part of the names of the operator's callers. */
   readonly word?: string | undefined;
 };
+
+/** Of client-go, fabric8, the Java client, kube-rs and Node's clients. Each helper of a test may make a client with it. */
+const defaultAgent =
+  /kubernetes\/[^/\s]+$|^fabric8-kubernetes-client|^Kubernetes Java Client|^OpenAPI-Generator|^node(-fetch.*)?$|^$/;
 
 /** From requests without a failure. An operator is known by its watches of whole kinds. */
 export function rolesOf(all: readonly KubernetesSeen[], { usesDirect, word }: Hints): Roles {
@@ -39,21 +45,25 @@ export function rolesOf(all: readonly KubernetesSeen[], { usesDirect, word }: Hi
     (one) => !isOperator(one),
   );
   // Another user alone is no sign: tests of rights have one beside their usual client.
-  const isShared = ({ isTest, program, agent }: Caller): boolean =>
-    isTest &&
-    !usesDirect &&
-    !testers.some((one) => one.program === program && one.agent !== agent && !isKubectl(one));
+  const hasOwnAgent = ({ program, agent }: Caller): boolean =>
+    !defaultAgent.test(agent) &&
+    testers.some((one) => one.program === program && one.agent !== agent && !isKubectl(one));
+  const isShared = (caller: Caller): boolean =>
+    mayBeTest(caller) && !usesDirect && !hasOwnAgent(caller);
   const namesOf = (some: readonly Caller[]): readonly string[] => some.map(({ name }) => name);
   return {
     operators: namesOf(operators),
     shared: namesOf(operators.filter(isShared)),
     others: namesOf(callersOf(seen).filter((one) => !isOperator(one))),
     isOperator,
+    isInTest: word === undefined && watchers.some(mayBeTest),
   };
 }
 
 /** An operator reads from its cache, so whoever gets single objects through a shared client is the test. */
-export function isOfTest({ isOperator, shared }: Roles, { caller, verb }: Facts): boolean {
+export function isOfTest(roles: Roles, { caller, verb, sender }: Facts): boolean {
+  const { isOperator, shared, isInTest = false } = roles;
+  if (sender !== undefined) return sender === 'test' || !(isInTest || isOperator(caller));
   return !isOperator(caller) || (verb === 'get' && shared.includes(caller.name));
 }
 

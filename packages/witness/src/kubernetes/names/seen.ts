@@ -11,8 +11,17 @@ export type Caller = {
   readonly isTest: boolean;
 };
 
+/** The name of a program where the system does not tell the process of a connection. */
+export const unknownProgram = 'a program';
+
+export type Phase = 'set-up' | 'body' | 'clean-up';
+
 export type Facts = {
   readonly caller: Caller;
+  /** Where the test's process could be asked. */
+  readonly sender?: 'test' | 'operator';
+  /** Of the test at that time, where its process could be asked. */
+  readonly phase?: Phase;
   readonly verb: Verb;
   readonly resource: string;
   /** Alike for requests that differ only in the object: `update deployments.apps/status`, `ADDED pods`. */
@@ -23,7 +32,20 @@ export type Facts = {
   readonly isConditional: boolean;
 };
 
-export type KubernetesSeen = Seen & Facts;
+export type KubernetesSeen = Seen &
+  Facts & {
+    /** When its response or its watch ended, like `at`. */
+    readonly endedAt?: number;
+  };
+
+export function mayBeTest({ isTest, program }: Caller): boolean {
+  return isTest || program === unknownProgram;
+}
+
+/** envtest installs and removes these. */
+export function isOfEnvtest({ resource }: Pick<Facts, 'resource'>): boolean {
+  return /^(customresourcedefinitions\.|\w+webhookconfigurations\.)/.test(resource);
+}
 
 /** Events and leases are written beside the work, by clients of their own. */
 export function isAside({ resource }: Pick<Facts, 'resource'>): boolean {

@@ -1,5 +1,6 @@
 // A run of an operator: who calls, and the failures that last longer than their request.
 import type { Clock } from '@corral/kit';
+import { fixedPortsOf } from '../../machine/processes.js';
 import type { FailureKind } from '../../names/seen.js';
 import { letterOf } from '../../run/clients.js';
 import type { Client, Connection } from '../../run/clients.js';
@@ -9,15 +10,24 @@ import type { RunOptions, Verdict } from '../../run/run.js';
 import type { WatchEvent } from '../names/events.js';
 import { keysOf, phraseOf, sayObject, sortOf } from '../names/requests.js';
 import type { Asked } from '../names/requests.js';
-import type { Caller, Facts } from '../names/seen.js';
+import { mayBeTest, unknownProgram } from '../names/seen.js';
+import type { Caller, Facts, KubernetesSeen } from '../names/seen.js';
+import { staleMs } from '../names/times.js';
+import { Pauses } from './pauses.js';
+import type { Pause } from './pauses.js';
+import { Senders } from './senders.js';
+import type { Look, Origin } from './senders.js';
 
-/** So long the events of a kind stay behind the answer to a write. */
-export const staleMs = 500;
+/** A manager opens its ports while it starts, so they are looked for more than once. */
+const portsEveryMs = 250;
 const kubectl = /(^|\/)(kubectl|curl)$/;
 
 export type KubernetesRunOptions = RunOptions & {
   /** Requests of the test, which never fail. */
   readonly spares?: ((request: Facts) => boolean) | undefined;
+  /** Asks the test's process what the test is doing. */
+  readonly look?: Look | undefined;
+  readonly pause?: Pause | undefined;
 };
 
 /** One request, with all that its failure may need. */
@@ -37,7 +47,12 @@ export class KubernetesRun extends Run {
   usesDirect = false;
   /** The test has asked where the operator does. */
   hasTestBeside = false;
+  /** Ports at which the operator listens, and which the system has not chosen. Only runs without a fault look for them. */
+  readonly fixedPorts = new Set<number>();
   readonly #spares: (request: Facts) => boolean;
+  readonly #senders: Senders | undefined;
+  readonly #pauses: Pauses;
+  readonly #origins = new WeakMap<Question, Origin>();
   readonly #letters = new Map<string, string>();
   /** By resource: resolves when its events flow again. */
   readonly #stale = new Map<string, Promise<unknown>>();
@@ -46,10 +61,35 @@ export class KubernetesRun extends Run {
   /** Resources that the operator may cache. It acts on its list, perhaps before its watch has begun. */
   readonly #cached = new Set<string>();
   #awayUntil = -Infinity;
+  #portsDueAt: number;
 
   constructor(clock: Clock, run: KubernetesRunOptions = {}) {
     super(clock, kubectl, run);
-    this.#spares = run.spares ?? (() => false);
+    const { spares, look, pause, failure, isNoted = true } = run;
+    this.#spares = (facts) => facts.sender === 'test' || spares?.(facts) === true;
+    this.#senders = look && new Senders(look);
+    const view = { seen: this.seen as unknown as KubernetesSeen[], now: () => this.elapsedMs };
+    this.#pauses = new Pauses(clock, view, { pause, hasFault: failure !== undefined });
+    this.#portsDueAt = isNoted && failure === undefined ? 0 : Infinity;
+  }
+
+  /** Comes before `ask`: finds out who sent the request, and may hold one of the test. */
+  async admit(question: Question): Promise<void> {
+    if (this.isIdle) return;
+    const { asked, connection, isDirect } = question;
+    const caller = this.#callerOf(question, connection);
+    if (this.#senders !== undefined && mayBeTest(caller) && !caller.agent.startsWith('kubectl')) {
+      const origin = await this.#senders.originOf(asked);
+      this.#origins.set(question, isDirect ? { ...origin, sender: 'test' } : origin);
+    }
+    const facts = this.#factsOf(question, '');
+    if (isDirect || this.#spares(facts))
+      await this.#pauses.before(facts, sortOf(asked) === 'write');
+  }
+
+  override givenUp(entry: Entry): void {
+    super.givenUp(entry);
+    Object.assign(entry, { endedAt: this.elapsedMs });
   }
 
   override get isIdle(): boolean {
@@ -67,7 +107,8 @@ export class KubernetesRun extends Run {
     const sort = sortOf(asked);
     if (isSpared && sort !== 'write') return [];
     if (verb === 'list' || verb === 'watch') this.#cached.add(resource);
-    const client = this.#clientOf(question, facts.caller);
+    const client = this.#clientOf(question, facts);
+    this.#notePorts(client);
     const request = { phrase: phraseOf(asked), keys: keysOf(asked), sort, isSpared };
     return this.pass({ ...request, asker: question, client, facts });
   }
@@ -81,8 +122,9 @@ export class KubernetesRun extends Run {
     if (name === undefined || !['ADDED', 'MODIFIED', 'DELETED'].includes(type)) return [];
     const phrase = phraseOf(asked).say(`: ${type.toLowerCase()} `);
     sayObject(phrase, name, asked.namespace === undefined ? namespace : undefined);
-    const facts = this.#factsOf(question, `${type} ${asked.resource}`);
-    const client = this.#clientOf(question, facts.caller);
+    // The phase is that in which the watch began.
+    const { phase: _, ...facts } = this.#factsOf(question, `${type} ${asked.resource}`);
+    const client = this.#clientOf(question, facts);
     const keys = keysOf({ resource: asked.resource, namespace, name });
     return this.pass({ phrase, keys, sort: 'event', asker: question, client, facts });
   }
@@ -147,13 +189,21 @@ export class KubernetesRun extends Run {
     const { asked, connection, isConditional } = question;
     const { verb, resource, name } = asked;
     const caller = this.#callerOf(question, connection);
-    return { caller, verb, resource, class: kind, isOfOne: name !== undefined, isConditional };
+    const isOfOne = name !== undefined;
+    const origin = this.#origins.get(question);
+    return { caller, ...origin, verb, resource, class: kind, isOfOne, isConditional };
+  }
+
+  #notePorts({ pid }: Client): void {
+    if (pid === undefined || this.elapsedMs < this.#portsDueAt) return;
+    this.#portsDueAt = this.elapsedMs + portsEveryMs;
+    for (const port of fixedPortsOf(pid)) this.fixedPorts.add(port);
   }
 
   #callerOf({ user, agent, isDirect }: Question, connection: Connection): Caller {
     // Its process is of no interest, and takes milliseconds to find.
     if (isDirect) return { name: 'the test', program: '', agent, isTest: true };
-    const { program = 'a program', isTest = false } = this.clientOf(connection) ?? {};
+    const { program = unknownProgram, isTest = false } = this.clientOf(connection) ?? {};
     const words = [
       program,
       user && `as ${user}`,
@@ -164,7 +214,8 @@ export class KubernetesRun extends Run {
   }
 
   /** A client of HTTP/1.1 has many connections, and one letter. */
-  #clientOf({ connection, isDirect }: Question, { name }: Caller): Client {
+  #clientOf({ connection, isDirect }: Question, { caller, sender }: Facts): Client {
+    const name = sender === 'test' ? 'the test' : caller.name;
     const letter = this.#letters.get(name) ?? letterOf(this.#letters.size);
     this.#letters.set(name, letter);
     return { ...(isDirect ? undefined : this.clientOf(connection)), letter };

@@ -1,0 +1,134 @@
+// How the objects of a run with a fault differ from those of its baseline runs. What differs among those is masked.
+import { injectedMark } from '@corral/witness';
+import type { Attempt } from '../runs/attempt.js';
+import type { Difference } from '../runs/examiner.js';
+import { objectsAt, wordsIn } from './objects.js';
+import type { Family, Fields } from './objects.js';
+import { checkTimeOf, sameTimeIn } from './timeline.js';
+
+export type ObjectDifference = Difference & {
+  /** Time would not undo it: an object was created or deleted once too often. */
+  readonly isSurplus: boolean;
+};
+
+const unset = '(not set)';
+const none: Omit<Family, 'kind'> = { alive: [], created: 0, deleted: 0, peak: 0 };
+
+/** Undefined where the objects of the runs are not known. */
+export function differencesOf(
+  run: Attempt,
+  all: readonly Attempt[],
+): readonly ObjectDifference[] | undefined {
+  const baselines = all.filter(({ changes }) => changes !== undefined);
+  if (run.changes === undefined || baselines.length === 0) return undefined;
+  const words = wordsIn(baselines);
+  const actual = objectsAt(run, checkTimeOf(run), words);
+  const usual = baselines.map((one) => objectsAt(one, sameTimeIn(one, run), words));
+  // A test that failed midway may have left the operator time for what the baseline did later.
+  const whole = baselines.map((one) =>
+    objectsAt(one, Math.max(sameTimeIn(one, run), checkTimeOf(one)), words),
+  );
+  const kinds = new Map(
+    [actual, ...usual].flatMap((objects) =>
+      [...objects].map(([object, { kind }]) => [object, kind] as const),
+    ),
+  );
+  return [...kinds].flatMap(([object, kind]) => {
+    const familyIn = (objects: typeof actual): Omit<Family, 'kind'> => objects.get(object) ?? none;
+    const found = [
+      ...surplusOf(familyIn(actual), whole.map(familyIn)),
+      ...stateOf(familyIn(actual), usual.map(familyIn), kind),
+    ];
+    return found.map((one) => ({ ...one, object, key: `${kind} ${one.key}` }));
+  });
+}
+
+type Found = Omit<ObjectDifference, 'object'>;
+type Objects = Omit<Family, 'kind'>;
+
+function surplusOf(actual: Objects, usual: readonly Objects[]): readonly Found[] {
+  const [created, deleted, peak] = (['created', 'deleted', 'peak'] as const).map((count) =>
+    agreed(usual.map((one) => one[count])),
+  );
+  // An object that no baseline has may just be later work.
+  if (created === undefined || created === 0) return [];
+  const surplus = (
+    what: 'created' | 'deleted',
+    expected: number,
+    isMinor: boolean,
+  ): readonly Found[] => [
+    {
+      key: `${what} too often`,
+      what,
+      expected: timesOf(expected),
+      actual: timesOf(actual[what]),
+      isMinor,
+      isSurplus: true,
+    },
+  ];
+  // Deleting an object and creating it again is one way to recover. Two at once are not.
+  if (actual.created > created)
+    return surplus('created', created, peak === undefined || actual.peak <= peak);
+  return deleted !== undefined && actual.deleted > deleted ? surplus('deleted', deleted, true) : [];
+}
+
+function stateOf(actual: Objects, usual: readonly Objects[], kind: string): readonly Found[] {
+  const count = agreed(usual.map(({ alive }) => alive.length));
+  if (count === undefined) return [];
+  if (actual.alive.length !== count) {
+    const key = actual.alive.length > count ? 'left over' : 'missing';
+    const [expected, found] = [String(count), String(actual.alive.length)];
+    return [{ key, what: 'objects', expected, actual: found, isMinor: false, isSurplus: false }];
+  }
+  if (count === 0 && actual.created > 0 && usual.every(({ created }) => created === 0)) {
+    const created = {
+      what: 'created and deleted again',
+      expected: timesOf(0),
+      actual: timesOf(actual.created),
+    };
+    return [{ key: 'created too often', ...created, isMinor: true, isSurplus: true }];
+  }
+  const paths = new Set(
+    [actual, ...usual].flatMap(({ alive }) => alive.flatMap((fields) => [...fields.keys()])),
+  );
+  return [...paths].toSorted().flatMap((path) => {
+    const expected = agreed(usual.map(({ alive }) => valuesOf(path, alive)));
+    const found = valuesOf(path, actual.alive);
+    if (expected === undefined || expected === found) return [];
+    const isSecret = kind === 'Secret' && path.startsWith('data.');
+    const shown = (value: string, other = ''): string =>
+      isSecret && value !== unset ? `(${other}secret)` : value;
+    const values = { expected: shown(expected), actual: shown(found, 'another ') };
+    return {
+      key: path,
+      what: path,
+      ...values,
+      isMinor: isMinor(path, expected, found),
+      isSurplus: false,
+    };
+  });
+}
+
+/** Operators may well record that they had to retry. */
+function isMinor(path: string, expected: string, actual: string): boolean {
+  if (actual.includes(injectedMark) && !path.includes('[')) return false;
+  if (/(message|reason)$/i.test(path)) return !actual.includes(injectedMark);
+  if (Number(actual) > (expected === unset ? 0 : Number(expected))) return true;
+  if (expected !== unset) return false;
+  // A new entry in a list is a history, unless it is a condition that holds.
+  if (path.includes('[')) return !(/conditions\[.*\]\.status$/.test(path) && actual === '"True"');
+  return ['"<time>"', '0', 'false'].includes(actual);
+}
+
+function valuesOf(path: string, objects: readonly Fields[]): string {
+  const values = objects.map((fields) => fields.get(path) ?? unset).toSorted();
+  return new Set(values).size === 1 ? (values[0] as string) : values.join(' | ');
+}
+
+function agreed<T>(values: readonly T[]): T | undefined {
+  return new Set(values).size === 1 ? values[0] : undefined;
+}
+
+function timesOf(count: number): string {
+  return ['never', 'once', 'twice'][count] ?? `${count} times`;
+}

@@ -1,0 +1,64 @@
+// When a test stopped looking, and what its operator had done by then. Times are milliseconds since the start of the run.
+import { faultEndIn, isAside, operatorEndIn, testWritesIn } from '@corral/witness/kubernetes';
+import type { KubernetesSeen } from '@corral/witness/kubernetes';
+import { hitOf } from '../runs/attempt.js';
+import type { Attempt } from '../runs/attempt.js';
+import { changeTimesIn } from './objects.js';
+
+/** Where no runner tells the phases, the last deletes of a test are its clean-up if the operator ends this soon after. */
+const cleanUpMs = 1_000;
+
+export function seenIn({ seen }: Attempt): readonly KubernetesSeen[] {
+  return seen as readonly KubernetesSeen[];
+}
+
+/** The moment at which the objects of a run count: before its clean-up, or where the clean-up failed. */
+export function checkTimeOf(run: Attempt): number {
+  const { result, from, lengthMs } = run;
+  const seen = seenIn(run);
+  const failure = result?.failure;
+  if (failure?.phase === 'clean-up') return failure.at === undefined ? lengthMs : failure.at - from;
+  if (seen.some(({ phase }) => phase !== undefined)) {
+    const isCleanUp = (one: KubernetesSeen): boolean => one.phase === 'clean-up' && !isAside(one);
+    return seen.find((one) => one.isSpared === true && isCleanUp(one))?.at ?? lengthMs;
+  }
+  const known = testWritesIn(seen);
+  const writes =
+    known.length > 0 ? known : seen.filter((one) => one.sort === 'write' && !isAside(one));
+  const first = writes[writes.findLastIndex(({ verb }) => verb !== 'delete') + 1];
+  const end = Math.min(lengthMs, operatorEndIn(seen));
+  return first !== undefined && end - first.at <= cleanUpMs ? first.at : lengthMs;
+}
+
+/** How many writes the test had made by then. */
+export function stepsOf(run: Attempt): number {
+  const time = checkTimeOf(run);
+  return testWritesIn(seenIn(run)).filter(({ at }) => at < time).length;
+}
+
+/** The moment in a baseline run at which its test was as far as that of `run`. */
+export function sameTimeIn(baseline: Attempt, run: Attempt): number {
+  const writes = testWritesIn(seenIn(baseline));
+  if (run.code === 0 || writes.length === 0) return checkTimeOf(baseline);
+  return writes[stepsOf(run)]?.at ?? baseline.lengthMs;
+}
+
+/** For how long the operator had left the objects as they were, although it was running and the fault was over. */
+export function quietMsOf(run: Attempt): number {
+  const seen = seenIn(run);
+  const until = Math.min(checkTimeOf(run), operatorEndIn(seen));
+  const faultEnd = faultEndIn(seen);
+  // A watch that is never resumed is the operator's doing.
+  const healed = faultEnd === Infinity ? (hitOf(run)?.at ?? 0) : faultEnd;
+  const last = changeTimesIn(run).findLast((at) => at <= until) ?? 0;
+  return until - Math.max(healed, last);
+}
+
+/** How long after the test had given up the objects were still changing; undefined if they were not. */
+export function lateMsOf(run: Attempt): number | undefined {
+  const failedAt = run.result?.failure?.at;
+  if (failedAt === undefined) return undefined;
+  const [from, until] = [failedAt - run.from, checkTimeOf(run)];
+  const last = changeTimesIn(run).findLast((at) => at > from && at < until);
+  return last === undefined ? undefined : last - from;
+}

@@ -1,0 +1,90 @@
+// Makes a test wait for its operator, by holding one of the test's requests until the operator has nothing left to do.
+import type { Clock } from '@corral/kit';
+import { isAside } from '../names/seen.js';
+import type { Facts, KubernetesSeen } from '../names/seen.js';
+import { faultEndIn, operatorEndIn, testWritesIn } from '../names/times.js';
+
+/** The test waits before its last checks. */
+export type Pause = {
+  /** At its first read after so many of its writes, and after the fault. Earlier steps keep their pace, and their races. */
+  readonly afterWrites: number;
+  /** Until the operator has sent nothing for this long. */
+  readonly quietMs: number;
+};
+
+/** Before its clean-up every test waits this long for a quiet operator, so that the objects of runs can be compared. */
+export const settledMs = 300;
+/** Some operators are never quiet, and some never resume a watch. */
+const overtimeMs = { brief: 1_500, long: 6_000 };
+const pollMs = 25;
+
+type View = {
+  readonly seen: readonly KubernetesSeen[];
+  /** Milliseconds since the start of the run. */
+  now(): number;
+};
+
+export class Pauses {
+  readonly #clock: Clock;
+  readonly #run: View;
+  readonly #hasFault: boolean;
+  #pause: Pause | undefined;
+  #waiting: Promise<void> | undefined;
+  #isCleaningUp = false;
+  #hasPaused = false;
+
+  constructor(
+    clock: Clock,
+    run: View,
+    { pause, hasFault }: { pause?: Pause | undefined; hasFault: boolean },
+  ) {
+    this.#clock = clock;
+    this.#run = run;
+    this.#pause = pause;
+    this.#hasFault = hasFault;
+  }
+
+  /** Resolves when this request of the test may pass. */
+  async before(request: Facts, isWrite: boolean): Promise<void> {
+    if (isAside(request)) return;
+    const startsCleanUp = isWrite && request.phase === 'clean-up' && !this.#isCleaningUp;
+    this.#isCleaningUp ||= startsCleanUp;
+    const pause = this.#pause;
+    if (pause !== undefined && (startsCleanUp || (!isWrite && this.#isDue(pause)))) {
+      this.#pause = undefined;
+      this.#hasPaused = true;
+      this.#waiting = this.#untilQuiet(pause.quietMs);
+    } else if (startsCleanUp && !this.#hasPaused) this.#waiting = this.#untilQuiet(settledMs);
+    await this.#waiting;
+  }
+
+  #isDue({ afterWrites }: Pause): boolean {
+    const { seen } = this.#run;
+    if (this.#hasFault && seen.every(({ failure }) => failure === undefined)) return false;
+    // Without an operator so far, this is still the set-up.
+    return seen.some(({ sort }) => sort === 'watch') && testWritesIn(seen).length >= afterWrites;
+  }
+
+  async #untilQuiet(quietMs: number): Promise<void> {
+    const run = this.#run;
+    const isHealed = faultEndIn(run.seen) <= run.now();
+    const overtime = isHealed && quietMs <= settledMs ? overtimeMs.brief : overtimeMs.long;
+    const limit = run.now() + quietMs + overtime;
+    while (run.now() < limit && this.#busyUntil() + quietMs > run.now()) {
+      await this.#clock.sleep(pollMs);
+    }
+  }
+
+  #busyUntil(): number {
+    const { seen } = this.#run;
+    // The test has stopped its manager, or has none.
+    if (operatorEndIn(seen) < Infinity || seen.every(({ sort }) => sort !== 'watch'))
+      return -Infinity;
+    const endOf = ({ sort, at, endedAt = Infinity }: KubernetesSeen): number =>
+      sort === 'watch' || sort === 'event' ? at : endedAt;
+    return seen.reduce(
+      (last, one) => (isAside(one) ? last : Math.max(last, endOf(one))),
+      faultEndIn(seen),
+    );
+  }
+}

@@ -1,0 +1,86 @@
+// Who sent a request, where test and operator share one process and one client. Nothing on the wire tells them apart,
+// but the sender waits for its response: while the request is held, the stacks of the test show whether it is the one.
+import type { Asked, Verb } from '../names/requests.js';
+import type { Facts, Phase } from '../names/seen.js';
+
+/** What the test's own code is doing, at a moment after the call. Undefined where that cannot be known now. */
+export type Look = () => Promise<Activity | undefined>;
+
+type Activity = {
+  readonly phase: Phase;
+  /** The functions of each thread of the test, the innermost first. */
+  readonly stacks: readonly (readonly string[])[];
+};
+
+export type Origin = Pick<Facts, 'sender' | 'phase'>;
+
+/** After so many equal reads of the test, the next one is taken for its polling: each look pauses the process. */
+const pollsLeast = 3;
+/** The test may be waiting for another request of the same verb, which is soon over. */
+const looksMost = 3;
+
+const inClientGo = /client-go\/rest\.\(\*Request\)\./;
+const inHttp = /^net\/http\.\(\*Client\)\.do$/;
+/** By the beginning of the name of the client's method. */
+const methods: readonly (readonly [RegExp, Verb])[] = [
+  [/^get/i, 'get'],
+  [/^list/i, 'list'],
+  [/^watch/i, 'watch'],
+  [/^(create|evict|bind)/i, 'create'],
+  [/^update/i, 'update'],
+  [/^(patch|apply)/i, 'patch'],
+  [/^delete/i, 'delete'],
+];
+
+export class Senders {
+  readonly #look: Look;
+  /** By target: how often the test has read it, or -Infinity once the operator has. */
+  readonly #polls = new Map<string, number>();
+  /** How many requests of each verb have come. */
+  readonly #arrived = new Map<Verb, number>();
+  /** The last one of the test. */
+  #testAsked: Asked | undefined;
+
+  constructor(look: Look) {
+    this.#look = look;
+  }
+
+  /** The request has to be held until this resolves. In doubt it is the test's, which only costs a fault. */
+  async originOf(asked: Asked): Promise<Origin> {
+    const { verb, path, query } = asked;
+    const target = `${verb} ${path}?${query.toString()}`;
+    const isRead = verb === 'get' || verb === 'list';
+    const polls = this.#polls.get(target) ?? 0;
+    this.#arrived.set(verb, (this.#arrived.get(verb) ?? 0) + 1);
+    const isPoll = isRead && polls >= pollsLeast;
+    const origin: Origin = isPoll ? { sender: 'test' } : await this.#inspect(verb);
+    if (origin.sender === 'test') this.#testAsked = asked;
+    if (isRead && origin.sender !== undefined) {
+      this.#polls.set(target, origin.sender === 'test' ? polls + 1 : -Infinity);
+    }
+    return origin;
+  }
+
+  async #inspect(verb: Verb): Promise<Origin> {
+    for (let looks = 1; ; looks += 1) {
+      const arrived = this.#arrived.get(verb);
+      const mayBeOther = looks === 1 && this.#testAsked?.verb === verb;
+      const activity = await this.#look();
+      if (activity === undefined) return {};
+      const { phase, stacks } = activity;
+      if (!stacks.some((stack) => waitsFor(verb, stack))) return { sender: 'operator', phase };
+      const isClear = !mayBeOther && arrived === this.#arrived.get(verb);
+      if (isClear || looks === looksMost) return { sender: 'test', phase };
+    }
+  }
+}
+
+function waitsFor(verb: Verb, stack: readonly string[]): boolean {
+  const at = stack.findLastIndex((name) => inClientGo.test(name));
+  if (at === -1) return stack.some((name) => inHttp.test(name));
+  const caller = stack[at + 1] ?? '';
+  if (caller.includes('client-go/discovery.')) return false;
+  const method = caller.slice(caller.lastIndexOf('.') + 1);
+  const [, own = verb] = methods.find(([name]) => name.test(method)) ?? [];
+  return own === verb;
+}
