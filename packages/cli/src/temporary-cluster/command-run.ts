@@ -4,7 +4,7 @@ import { closeSync, openSync } from 'node:fs';
 import { constants } from 'node:os';
 import { startableWords, systemClock } from '@corral/kit';
 import { letGo, programError } from '@corral/cluster';
-import type { Attempt } from '@corral/search';
+import type { Attempt, Inspector } from '@corral/search';
 import { RecordedOutput } from './recorded-output.js';
 
 export type CommandRun = Pick<Attempt, 'from' | 'code' | 'isHung' | 'lengthMs' | 'output'>;
@@ -24,12 +24,17 @@ export async function runCommandUnderTest(
     readonly env: Readonly<Record<string, string | undefined>>;
     /** Receives stdout, which is then not in `output`. */
     readonly stdoutFile?: string | undefined;
+    readonly inspector?: Inspector | undefined;
     readonly limitMs: number;
     readonly signal: AbortSignal;
   },
 ): Promise<CommandRun> {
-  const { cwd, env, stdoutFile, limitMs, signal } = options;
-  const recorded = new RecordedOutput(undefined, linesMax);
+  const { cwd, env, stdoutFile, inspector, limitMs, signal } = options;
+  const recorded = new RecordedOutput(
+    undefined,
+    linesMax,
+    (line) => inspector?.keeps(line) ?? true,
+  );
   const from = systemClock.wallTime();
   const begun = systemClock.now();
   // With a group of its own, which is ended as a whole.
@@ -41,6 +46,7 @@ export async function runCommandUnderTest(
     detached: true,
     stdio: ['ignore', stdout, 'pipe'],
   });
+  if (child.pid !== undefined) inspector?.attach(child.pid);
   if (stdout !== 'pipe') closeSync(stdout);
   child.stdout?.pipe(recorded.ends.stdout, { end: false });
   child.stderr?.pipe(recorded.ends.stderr, { end: false });
@@ -68,6 +74,7 @@ export async function runCommandUnderTest(
     child.once('error', (error) => reject(programError(file, 'on this machine', error)));
     // Its own children may hold its output open, also those with a group of their own.
     child.once('exit', () => {
+      inspector?.detach();
       end('SIGKILL');
       letGo(child);
     });

@@ -9,15 +9,22 @@ import type { Said } from '@corral/search';
 /** One that never ends its lines fills no memory. */
 const lengthMax = 2_000;
 
+type Filter = (line: string) => boolean;
+
+const everything: Filter = () => true;
+
 export class RecordedOutput {
   readonly ends: Ends;
   readonly #linesMax: number;
   #lines: Said[] = [];
 
-  /** Without `ends` it is only kept. */
-  constructor(ends?: Ends, linesMax = 40) {
+  /** Without `ends` it is only kept. `keepsOfStdout` sees each line of stdout as it comes. */
+  constructor(ends?: Ends, linesMax = 40, keepsOfStdout = everything) {
     this.#linesMax = linesMax;
-    const [stdout, stderr] = [this.#tee(ends?.stdout), this.#tee(ends?.stderr)];
+    const [stdout, stderr] = [
+      this.#tee(ends?.stdout, keepsOfStdout),
+      this.#tee(ends?.stderr, everything),
+    ];
     this.ends = { stdin: undefined, ...ends, stdout, stderr };
   }
 
@@ -32,14 +39,14 @@ export class RecordedOutput {
     this.ends.stderr.end();
   }
 
-  #tee(target: Writable | undefined): Writable {
+  #tee(target: Writable | undefined, keeps: Filter): Writable {
     const decoder = new StringDecoder();
     let begun: Said = { at: 0, text: '' };
     return new Writable({
       write: (chunk: Buffer, _encoding, done) => {
         const at = systemClock.wallTime();
         for (const [i, text] of decoder.write(chunk).split('\n').entries()) {
-          if (i > 0) this.#keep(begun);
+          if (i > 0) this.#keep(begun, keeps);
           const before = i === 0 && begun.text !== '' ? begun : { at, text: '' };
           begun = { at: before.at, text: `${before.text}${text}`.slice(0, lengthMax) };
         }
@@ -47,16 +54,16 @@ export class RecordedOutput {
         else target.once('drain', done);
       },
       final: (done) => {
-        this.#keep(begun);
+        this.#keep(begun, keeps);
         done();
       },
     });
   }
 
-  #keep({ at, text: written }: Said): void {
+  #keep({ at, text: written }: Said, keeps: Filter): void {
     // As it is on a screen in the end: a bar of progress is written again and again on one line.
     const text = stripVTControlCharacters(written).trimEnd().replace(/^.*\r/s, '');
-    if (text === '') return;
+    if (text === '' || !keeps(text)) return;
     this.#lines.push({ at, text });
     if (this.#lines.length > this.#linesMax) this.#lines.shift();
   }

@@ -27,7 +27,12 @@ export interface OpenStage extends Stage {
 
 export async function runUnderTest(
   { command, context }: StageOptions,
-  { invocation = { words: command }, limitMs = firstLimitMs, signal = context.signal }: RunOptions,
+  {
+    invocation = { words: command },
+    inspector,
+    limitMs = firstLimitMs,
+    signal = context.signal,
+  }: RunOptions,
   around: Additions & {
     readonly cluster: Cluster;
     /** Just before the command starts: the witness counts its times from there. */
@@ -44,6 +49,7 @@ export async function runUnderTest(
     cwd: resolve(context.folder, cwd),
     env,
     stdoutFile,
+    inspector,
     limitMs,
     signal,
   });

@@ -63,6 +63,8 @@ export type Phase = 'set-up' | 'body' | 'clean-up';
 export interface Inspector {
   /** The invocation has started as this process. */
   attach(pid: number): void;
+  /** The process has exited, and its pid may soon be another's. */
+  detach(): void;
   /** Gets each line of stdout as it comes. False for the lines that only answer `look`: they are not part of the output. */
   keeps(line: string): boolean;
   /** Describes a moment after the call. Undefined where the process cannot tell now. Never rejects. */

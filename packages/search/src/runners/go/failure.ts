@@ -109,7 +109,7 @@ function printedFailure(printed: readonly string[], failed: string, source: Sour
 }
 
 /** The innermost frame in a test file, or else outside of Go's runtime. */
-function placeInStack(lines: readonly string[], source: Source): Place {
+export function placeInStack(lines: readonly string[], source: Source): Place {
   const frames = lines.flatMap((text) => {
     const [, file, line] = frame.exec(text) ?? [];
     return file === undefined || text.includes('_testmain.go')
@@ -123,7 +123,7 @@ function placeInStack(lines: readonly string[], source: Source): Place {
 }
 
 /** Messages have only the file's name, and with -trimpath frames have the import path. */
-function placeOf(file: string, line: number, { directory, cwd }: Source): Place {
+export function placeOf(file: string, line: number, { directory, cwd }: Source): Place {
   const inPackage = join(directory, basename(file));
   return placeAt(!isAbsolute(file) && existsSync(inPackage) ? inPackage : file, line, cwd);
 }

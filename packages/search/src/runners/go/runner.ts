@@ -1,6 +1,7 @@
 // `go test` and its prebuilt binaries: each test is one run of its package's binary.
+import { findSuite } from '../ginkgo/suite.js';
 import { CannotList } from '../runner.js';
-import type { Runner, Test } from '../runner.js';
+import type { Runner, Test, Workbench } from '../runner.js';
 import { buildBinaries, isGoTest } from './build.js';
 import type { TestBinary } from './build.js';
 import { parseFilter } from './filter.js';
@@ -19,11 +20,24 @@ export const goRunner: Runner = {
     const binaries = isGoTest(command)
       ? await buildBinaries(command, bench)
       : [await listBinary(command, bench)];
-    return binaries.flatMap((binary) => testsOf(binary, bench.cwd));
+    return testsOfAll(binaries, bench);
   },
 };
 
-function testsOf(binary: TestBinary, cwd: string): Test[] {
+export async function testsOfAll(
+  binaries: readonly TestBinary[],
+  bench: Workbench,
+): Promise<Test[]> {
+  const tests: Test[] = [];
+  for (const binary of binaries) {
+    tests.push(...(await testsOf(binary, binaries.length > 1 ? `${binary.name}: ` : '', bench)));
+  }
+  return tests;
+}
+
+/** The specs of a Ginkgo suite, with `prefix` before their ids, take the place of the test that runs them. */
+async function testsOf(binary: TestBinary, prefix: string, bench: Workbench): Promise<Test[]> {
+  const { cwd } = bench;
   const { run, skip, kept } = parseFlags(binary.args);
   const filter = parseFilter({ run, skip });
   const idOf = (name: string): string => (binary.name === '' ? name : `${binary.name}.${name}`);
@@ -46,7 +60,12 @@ function testsOf(binary: TestBinary, cwd: string): Test[] {
     }),
   });
 
+  const suite = await findSuite({ binary, filter, args: kept, prefix }, bench);
   return binary.tests
     .filter(({ name }) => filter.selects(name))
-    .map(({ name, file }) => testNamed(name, [binary.name, file].filter(Boolean).join('/')));
+    .flatMap(({ name, file }) =>
+      name === suite?.entry
+        ? suite.tests
+        : [testNamed(name, [binary.name, file].filter(Boolean).join('/'))],
+    );
 }
