@@ -4,16 +4,30 @@ import { join } from 'node:path';
 import { Etcd3Client } from '@corral/etcd-client/v3';
 import { systemClock } from '@corral/kit';
 import { KubernetesWitness, freePort } from '@corral/witness/kubernetes';
-import { Baseline } from './control-plane/baseline.js';
+import type { ObjectChange } from '@corral/witness/kubernetes';
+import { ChangeLog } from './changes/change-log.js';
+import { jsonStorage } from './changes/stored.js';
+import { Baseline, ownPrefix } from './control-plane/baseline.js';
 import { ControlPlane } from './control-plane/control-plane.js';
 import type { ControlPlaneOptions } from './control-plane/control-plane.js';
-import { StandIns, envtestPrefix } from './envtest/stand-ins.js';
-import type { OwnFiles } from './envtest/stand-ins.js';
+import { StandIns } from './envtest/stand-ins.js';
+import { Starts, envtestPrefix } from './envtest/starts.js';
+import type { OwnFiles } from './envtest/starts.js';
+import { Pool } from './kept/pool.js';
 
 export type TestbedOptions = ControlPlaneOptions & {
   readonly files: OwnFiles;
   /** The store where no fault is in the way; API servers take `etcdServers`. */
   readonly members: readonly string[];
+  /** Tests run many times, each time through `record`. API servers then store JSON. */
+  readonly isForSearch?: boolean;
+};
+
+/** What a run did with API servers. */
+export type Recorded = {
+  readonly hasReusedServer: boolean;
+  /** Undefined where they are not known. */
+  readonly changes: readonly ObjectChange[] | undefined;
 };
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -26,6 +40,9 @@ export class Testbed implements AsyncDisposable {
   readonly #options: TestbedOptions;
   readonly #plane: ControlPlane;
   readonly #store: Etcd3Client;
+  readonly #log: ChangeLog;
+  readonly #pool: Pool;
+  readonly #starts: Starts;
   #standIns: StandIns | undefined;
   #baseline: Baseline | undefined;
   #groups: readonly string[] = [];
@@ -35,11 +52,16 @@ export class Testbed implements AsyncDisposable {
     this.#options = options;
     this.#plane = plane;
     this.#store = new Etcd3Client({ endpoints: options.members });
+    this.#log = new ChangeLog(this.#store);
+    const shared = { ...options, secrets: plane.secrets, store: this.#store, log: this.#log };
+    this.#pool = new Pool(shared);
+    this.#starts = new Starts({ ...shared, witness: this.witness, pool: this.#pool });
   }
 
   /** Throws ClusterError. */
   static async start(options: TestbedOptions): Promise<Testbed> {
-    const testbed = new Testbed(options, await ControlPlane.start(options));
+    const flags = { ...options.flags, ...(options.isForSearch === true && jsonStorage) };
+    const testbed = new Testbed(options, await ControlPlane.start({ ...options, flags }));
     try {
       await testbed.#open();
     } catch (error) {
@@ -52,6 +74,21 @@ export class Testbed implements AsyncDisposable {
   /** For the command under test. */
   get variables(): Variables {
     return this.#variables;
+  }
+
+  /** Meanwhile envtest gets kept API servers, unless it needs new ones. For a testbed with `isForSearch`. */
+  async record<Ran>(
+    { needsNewServer = false }: { readonly needsNewServer?: boolean },
+    run: () => Promise<Ran>,
+  ): Promise<Ran & Recorded> {
+    this.#starts.begin({ keepsServers: !needsNewServer });
+    await this.#log.begin(ownPrefix);
+    const ran = await run();
+    return {
+      ...ran,
+      hasReusedServer: this.#starts.hasReusedServer,
+      changes: await this.#log.end(),
+    };
   }
 
   /** Brings back the objects after the start, and ends what tests have left running. Throws ClusterError. */
@@ -71,6 +108,8 @@ export class Testbed implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#standIns?.close();
     this.witness.close();
+    this.#log.close();
+    await this.#pool.close();
     this.#store.close();
     await this.#plane[Symbol.asyncDispose]();
   }
@@ -83,13 +122,12 @@ export class Testbed implements AsyncDisposable {
       const own = { host: '127.0.0.1', port: await freePort(), certificate: secrets.server };
       return (await this.witness.standBefore({ ...own, server, isDirect })).url;
     };
-    const { witness } = this;
     this.#standIns = await StandIns.open({
       ...this.#options,
-      secrets,
-      witness,
+      answer: (question, gone) => this.#starts.answer(question, gone),
       folder: join(folder, 'bin'),
     });
+    if (this.#options.isForSearch === true) await this.#standIns.cacheHelp();
     this.#variables = {
       ...this.#standIns.variables,
       KUBECONFIG: secrets.writeKubeconfig('operator', await frontOf(false)),

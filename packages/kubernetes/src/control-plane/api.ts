@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { Agent, request } from 'node:https';
 import type { IncomingMessage } from 'node:http';
 import { LineSplitter, systemClock } from '@corral/kit';
+import type { Certificate } from '@corral/kit';
 
 export type KubernetesObject = {
   readonly metadata: {
@@ -25,6 +26,9 @@ export type Change = {
 };
 type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE';
 
+/** Corral itself, where it has no token. */
+export const ownUser = 'corral-testbed';
+
 /** The server's own refusal, with the status of HTTP. */
 export class Refusal extends Error {
   readonly status: number;
@@ -37,13 +41,25 @@ export class Refusal extends Error {
 
 export class KubernetesApi {
   readonly url: string;
-  readonly #token: string;
+  readonly #login: Readonly<Record<string, string>>;
   readonly #agent: Agent;
 
-  constructor(options: { readonly url: string; readonly token: string; readonly ca: string }) {
+  /** With `front`, the certificate of the witness, it is an administrator of any server that trusts the witness. */
+  constructor(
+    options: { readonly url: string; readonly ca: string } & (
+      { readonly token: string } | { readonly front: Certificate }
+    ),
+  ) {
     this.url = options.url;
-    this.#token = options.token;
-    this.#agent = new Agent({ keepAlive: true, ca: options.ca });
+    this.#login =
+      'token' in options
+        ? { authorization: `Bearer ${options.token}` }
+        : { 'x-remote-user': ownUser, 'x-remote-group': 'system:masters' };
+    this.#agent = new Agent({
+      keepAlive: true,
+      ca: options.ca,
+      ...('front' in options && options.front),
+    });
   }
 
   async ask<T = KubernetesObject>(method: Method, path: string, body?: unknown): Promise<T> {
@@ -123,7 +139,7 @@ export class KubernetesApi {
       method,
       agent: this.#agent,
       headers: {
-        authorization: `Bearer ${this.#token}`,
+        ...this.#login,
         'content-type': type,
         'content-length': length,
       },

@@ -2,11 +2,10 @@
 // server: so no finalizer holds an object, and no namespace waits for a controller.
 import type { Etcd3Client, Operation } from '@corral/etcd-client/v3';
 import { ClusterError } from '@corral/kit';
+import { renewedKeys } from '../changes/stored.js';
 
 /** Of our own API server. */
-const prefix = '/registry/';
-/** Their owners renew them, and would be in trouble with an older version. */
-const living = /^\/registry\/(masterleases\/|leases\/(kube-node-lease\/|kube-system\/apiserver-))/;
+export const ownPrefix = '/registry/';
 /** As many as etcd takes in one transaction, and far less than the longest request. */
 const [operationsMax, bytesMax] = [128, 512 * 1024];
 
@@ -14,56 +13,72 @@ const [operationsMax, bytesMax] = [128, 512 * 1024];
 const roundsMax = 25;
 const keysShown = 5;
 
+/** An object that a reset has deleted or written. `key` is relative to the prefix. */
+export type Restored = { readonly key: string; readonly value: string; readonly revision: number };
+
+export type Exceptions = {
+  /** Whether an object that differs from the baseline stays as it is. */
+  readonly stays?: (key: string, value: string, isNew: boolean) => boolean;
+};
+
 export class Baseline {
   readonly #store: Etcd3Client;
+  readonly #prefix: string;
   readonly #values: ReadonlyMap<string, Buffer>;
 
-  private constructor(store: Etcd3Client, values: ReadonlyMap<string, Buffer>) {
+  private constructor(store: Etcd3Client, prefix: string, values: ReadonlyMap<string, Buffer>) {
     this.#store = store;
+    this.#prefix = prefix;
     this.#values = values;
   }
 
-  static async of(store: Etcd3Client): Promise<Baseline> {
-    return new Baseline(store, await valuesIn(store));
+  static async of(store: Etcd3Client, prefix = ownPrefix): Promise<Baseline> {
+    return new Baseline(store, prefix, await valuesIn(store, prefix));
   }
 
   /** Restores until nothing differs, with `pause` between the rounds. Throws ClusterError. */
-  async settle(pause: (round: number) => Promise<void>): Promise<void> {
+  async settle(
+    pause: (round: number) => Promise<void>,
+    exceptions: Exceptions = {},
+  ): Promise<readonly Restored[]> {
+    const all: Restored[] = [];
     for (let round = 1; ; round += 1) {
-      const keys = await this.#restore();
-      if (keys.length === 0) return;
-      if (round === roundsMax) throw unsettled(keys);
+      const restored = await this.#restore(exceptions);
+      if (restored.length === 0) return all;
+      if (round === roundsMax) throw unsettled(restored.map(({ key }) => key));
+      for (const one of restored) all.push(one);
       await pause(round);
     }
   }
 
-  /** Gives the keys of the objects that differed. */
-  async #restore(): Promise<readonly string[]> {
-    const now = await valuesIn(this.#store);
-    const added = [...now.keys()].filter((key) => !this.#values.has(key));
-    const changed = [...this.#values].filter(
-      ([key, value]) => now.get(key)?.equals(value) !== true,
-    );
-    let batch: Operation[] = [];
+  async #restore({ stays = () => false }: Exceptions): Promise<readonly Restored[]> {
+    const now = await valuesIn(this.#store, this.#prefix);
+    const restored: Restored[] = [];
+    let batch: { operation: Operation; key: string; value: Buffer }[] = [];
     let bytes = 0;
-    const add = async (operation: Operation, size: number): Promise<void> => {
-      if (batch.length === operationsMax || bytes + size > bytesMax) await send();
-      batch.push(operation);
-      bytes += size;
-    };
     const send = async (): Promise<void> => {
-      if (batch.length > 0) await this.#store.txn({ then: batch });
+      if (batch.length === 0) return;
+      const { revision } = await this.#store.txn({ then: batch.map(({ operation }) => operation) });
+      for (const { key, value } of batch) restored.push({ key, value: String(value), revision });
       [batch, bytes] = [[], 0];
     };
-    for (const key of added) await add({ delete: key }, key.length);
-    for (const [put, value] of changed) await add({ put, value }, value.length);
+    for (const [key, value] of new Map([...now, ...this.#values])) {
+      const [isNew, found] = [!this.#values.has(key), now.get(key)];
+      if (!isNew && found?.equals(value) === true) continue;
+      if (found !== undefined && stays(key, String(found), isNew)) continue;
+      const path = this.#prefix + key;
+      const size = path.length + (isNew ? 0 : value.length);
+      if (batch.length === operationsMax || bytes + size > bytesMax) await send();
+      batch.push({ operation: isNew ? { delete: path } : { put: path, value }, key, value });
+      bytes += size;
+    }
     await send();
-    return [...added, ...changed.map(([key]) => key)];
+    return restored;
   }
 }
 
 function unsettled(keys: readonly string[]): ClusterError {
-  const shown = keys.slice(0, keysShown).map((key) => key.slice(prefix.length));
+  const shown = keys.slice(0, keysShown);
   const more = keys.length > keysShown ? ` and ${keys.length - keysShown} more` : '';
   return new ClusterError(
     'E_FAILED',
@@ -72,9 +87,8 @@ function unsettled(keys: readonly string[]): ClusterError {
   );
 }
 
-async function valuesIn(store: Etcd3Client): Promise<ReadonlyMap<string, Buffer>> {
+async function valuesIn(store: Etcd3Client, prefix: string): Promise<ReadonlyMap<string, Buffer>> {
   const { kvs } = await store.list({ prefix });
-  return new Map(
-    kvs.flatMap(({ key, valueBytes }) => (living.test(key) ? [] : [[key, valueBytes]])),
-  );
+  const entries = kvs.map(({ key, valueBytes }) => [key.slice(prefix.length), valueBytes] as const);
+  return new Map(entries.filter(([key]) => !renewedKeys.test(key)));
 }

@@ -23,6 +23,8 @@ export type ControlPlaneOptions = {
   readonly etcdServers: readonly string[];
   /** It is made, and takes certificates and logs. */
   readonly folder: string;
+  /** More flags for the API server. */
+  readonly flags?: Flags;
   /** Calls the start off. */
   readonly signal?: AbortSignal;
 };
@@ -117,6 +119,7 @@ export class ControlPlane implements AsyncDisposable {
       'service-cluster-ip-range': '10.96.0.0/16',
       // As in envtest: nobody makes the accounts that pods would need.
       ...(programs.controllers === undefined && { 'disable-admission-plugins': 'ServiceAccount' }),
+      ...this.#options.flags,
     });
     await this.until('a ready API server', async () => {
       await this.api.askForText('GET', '/readyz');

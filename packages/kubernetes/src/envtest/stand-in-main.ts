@@ -1,11 +1,13 @@
 // Takes the place of `kube-apiserver` or `etcd` for envtest. It asks the Corral that runs the tests what to start in
 // their place, passes signals and the exit code on, and ends with the run. (stand-ins.ts)
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { constants } from 'node:os';
 import { createInterface } from 'node:readline';
 import { startGuarded } from '../control-plane/guarded.js';
-import type { Answer, Question } from './stand-ins.js';
+import { serveOnDemand } from './etcd-on-demand.js';
+import type { Answer, Question } from './messages.js';
 
 const [program = '', ...words] = process.argv.slice(2);
 const [port, secret = ''] = (process.env['CORRAL_STAND_IN'] ?? '').split(' ');
@@ -15,20 +17,36 @@ function fail(problem: string): never {
   process.exit(1);
 }
 
+let real: ChildProcess | undefined;
+for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const) {
+  process.on(signal, () => (real === undefined ? process.exit(0) : real.kill(signal)));
+}
+
+function start(command: readonly string[]): void {
+  real = startGuarded(command, 'inherit');
+  real.once('exit', (code, signal) => {
+    process.exit(signal === null ? (code ?? 0) : 128 + constants.signals[signal]);
+  });
+}
+
 const corral = connect(Number(port), '127.0.0.1');
 corral.on('error', () => fail('the corral that ran these tests has ended'));
 // The guard of the program sees our end.
 corral.on('close', () => process.exit(1));
-const question: Question = { secret, program, words, cwd: process.cwd() };
+const variables = Object.entries(process.env).filter(([name]) => name.startsWith('KUBE_'));
+const question: Question = {
+  secret,
+  program,
+  words,
+  cwd: process.cwd(),
+  variables: Object.fromEntries(variables),
+};
 corral.write(`${JSON.stringify(question)}\n`);
 const [line] = (await once(createInterface(corral), 'line')) as [string];
 const answer = JSON.parse(line) as Answer;
 if ('problem' in answer) fail(answer.problem);
-
-const real = startGuarded(answer.words, 'inherit');
-for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const) {
-  process.on(signal, () => real.kill(signal));
+if ('words' in answer) {
+  const { words: command, onDemand } = answer;
+  if (onDemand === undefined) start(command);
+  else serveOnDemand(onDemand, () => start(command)).on('error', ({ message }) => fail(message));
 }
-real.once('exit', (code, signal) => {
-  process.exit(signal === null ? (code ?? 0) : 128 + constants.signals[signal]);
-});

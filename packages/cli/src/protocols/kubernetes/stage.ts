@@ -25,7 +25,7 @@ export class KubernetesStage implements OpenStage {
       return new KubernetesStage(
         options,
         cluster,
-        await startTestbed(cluster, programs, options.context),
+        await startTestbed(cluster, programs, options.context, { isForSearch: true }),
       );
     } catch (error) {
       await cluster.down();
@@ -34,12 +34,16 @@ export class KubernetesStage implements OpenStage {
   }
 
   async run(run: RunOptions = {}): Promise<Attempt> {
+    await this.#testbed.witness.begin({ isNoted: false });
+    if (this.#isUsed) await this.#testbed.reset();
+    this.#isUsed = true;
+    return this.#testbed.record(run, () => this.#attempt(run));
+  }
+
+  async #attempt(run: RunOptions): Promise<Attempt> {
     const { failure, vocabulary, spares, pause, inspector } = run;
     const { witness, variables } = this.#testbed;
     const clients = { kill: this.#options.kill, isNamed: true };
-    await witness.begin({ isNoted: false });
-    if (this.#isUsed) await this.#testbed.reset();
-    this.#isUsed = true;
     // Lines of tests that ask for a failure do nothing where this is not ETCD_ENDPOINTS.
     const [member] = await membersOf(this.#cluster);
     const ran = await runUnderTest(this.#options, run, {

@@ -19,6 +19,7 @@ export async function startTestbed(
   cluster: Cluster,
   programs: Programs,
   { signal }: Context,
+  { isForSearch = false } = {},
 ): Promise<Testbed> {
   return Testbed.start({
     programs,
@@ -26,6 +27,7 @@ export async function startTestbed(
     etcdServers: await cluster.endpoints(),
     members: await membersOf(cluster),
     folder: join(cluster.folder, 'kubernetes'),
+    isForSearch,
     signal,
   });
 }

@@ -1,0 +1,46 @@
+// The port of envtest's etcd. Usually only the health check comes there, since the API server uses our store, so the
+// real etcd starts with the first other request.
+import { connect, createServer } from 'node:net';
+import type { Server, Socket } from 'node:net';
+import type { OnDemand } from './messages.js';
+
+const health = '{"health":"true","reason":""}';
+const healthy = [
+  'HTTP/1.1 200 OK',
+  'Content-Type: application/json',
+  `Content-Length: ${health.length}`,
+  'Connection: close',
+  '',
+  health,
+].join('\r\n');
+const retryMs = 20;
+
+export function serveOnDemand({ host, port, realPort }: OnDemand, start: () => void): Server {
+  let isStarted = false;
+  const server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => {
+    client.on('error', () => client.destroy());
+    client.once('data', (first: Buffer) => {
+      if (!isStarted && first.toString('latin1').startsWith('GET /health ')) {
+        client.end(healthy);
+        return;
+      }
+      if (!isStarted) start();
+      isStarted = true;
+      client.pause().unshift(first);
+      forward(client, realPort);
+    });
+  });
+  return server.listen({ host, port });
+}
+
+/** Tries until etcd listens. If that fails to start, this process ends with it. */
+function forward(client: Socket, port: number): void {
+  if (client.destroyed) return;
+  const real = connect({ host: '127.0.0.1', port, noDelay: true, allowHalfOpen: true });
+  const retry = (): void => void setTimeout(() => forward(client, port), retryMs);
+  real.once('error', retry).once('connect', () => {
+    real.off('error', retry).on('error', () => client.destroy());
+    client.once('close', () => real.destroy());
+    client.pipe(real).pipe(client);
+  });
+}

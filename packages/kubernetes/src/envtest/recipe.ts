@@ -1,0 +1,53 @@
+// Whether a kept API server can serve a start, and which starts can share one.
+import { readFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import type { Recipe } from '../kept/kept-server.js';
+import { flagsOf, valueOf } from './flags.js';
+import type { Flag } from './flags.js';
+import type { Question } from './messages.js';
+
+/** With these the server writes files that the test reads, depends on the test's servers or files, or stores otherwise. */
+const needsNewServer = [
+  /^(audit|requestheader|proxy-client|encryption|oidc|peer|tracing|egress)-/,
+  /^etcd-(cafile|certfile|keyfile|servers-overrides)$/,
+  /-webhook-|-config(-file)?$/,
+  /^(log-file|log-dir|debug-socket-path|service-account-signing-endpoint|tls-sni-cert-key)$/,
+];
+/** The front and the store take their place. */
+const replaced =
+  /^(secure-port|bind-address|cert-dir|tls-(cert|private-key)-file|etcd-(servers|prefix)|storage-media-type)$/;
+const inputFiles = /-file$|-manifest$|^kubelet-(certificate-authority|client-(certificate|key))$/;
+
+/** Undefined: that start needs a new server. */
+export function recipeOf({ words, cwd, variables }: Question): Recipe | undefined {
+  const all = flagsOf(words);
+  if (all === undefined || all.some(rulesOutReuse)) return undefined;
+  const certificates = resolve(cwd, valueOf(words, 'cert-dir') ?? '/var/run/kubernetes');
+  const port = valueOf(words, 'secure-port');
+  const isPerRun = ({ name, value = '' }: Flag): boolean =>
+    name === 'client-ca-file' ||
+    (name === 'service-account-issuer' && value.endsWith(`:${port}/`)) ||
+    (/^service-account-.*-file$/.test(name) && dirname(resolve(cwd, value)) === certificates);
+  try {
+    const flags = all
+      .filter(({ name }) => !replaced.test(name))
+      .toSorted((a, b) => a.name.localeCompare(b.name))
+      .map(({ name, value }) => {
+        const isFile = inputFiles.test(name) && value !== undefined && value !== '';
+        return { name, value, content: isFile ? readFileSync(resolve(cwd, value)) : undefined };
+      });
+    const compared = flags.map((flag) =>
+      isPerRun(flag) ? [flag.name] : [flag.name, flag.content?.toString('base64') ?? flag.value],
+    );
+    return { key: JSON.stringify([compared, Object.entries(variables).sort()]), flags, variables };
+  } catch {
+    // The real server says which file it cannot read.
+    return undefined;
+  }
+}
+
+function rulesOutReuse({ name, value }: Flag): boolean {
+  if (name === 'insecure-port') return value !== '0';
+  if (name === 'storage-media-type') return value !== 'application/json';
+  return needsNewServer.some((pattern) => pattern.test(name));
+}

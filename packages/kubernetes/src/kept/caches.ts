@@ -1,0 +1,82 @@
+// Waits until the caches of an API server show a reset, which has gone through the store below it.
+import { poll, systemClock } from '@corral/kit';
+import { crdKeys, objectIn } from '../changes/stored.js';
+import { Refusal } from '../control-plane/api.js';
+import type { KubernetesApi } from '../control-plane/api.js';
+import type { Restored } from '../control-plane/baseline.js';
+
+type Resource = { readonly name: string; readonly kind: string };
+type Crd = {
+  readonly spec: {
+    readonly group: string;
+    readonly names: { readonly plural: string };
+    readonly versions: readonly { readonly name: string }[];
+  };
+};
+
+/** Admission remembers lookups of these for 30 s, and nothing makes it forget them. */
+const rememberedKeys = /^(limitranges|resourcequotas)\//;
+/** Admission compiles these once a second. */
+const policyKeys = /^(validating|mutating)admissionpolic/;
+const policyRefreshMs = 1_200;
+const waitMs = 10_000;
+
+/** Rejects where a cache may still show the last run. */
+export async function awaitCaches(
+  api: KubernetesApi,
+  restored: readonly Restored[],
+  signal: AbortSignal,
+): Promise<void> {
+  const remembered = restored.find(({ key }) => rememberedKeys.test(key));
+  if (remembered !== undefined) throw new Error(`admission may remember ${remembered.key}`);
+  const crds = restored.filter(({ key }) => key.startsWith(crdKeys));
+  await Promise.all(crds.map(({ value }) => awaitRemoval(api, JSON.parse(value) as Crd, signal)));
+  const kinds = new Map<string, { apiVersion: string; kind: string; revision: number }>();
+  for (const { key, value, revision } of restored) {
+    const object = key.startsWith(crdKeys) ? undefined : objectIn(value);
+    if (object !== undefined)
+      kinds.set(`${object.apiVersion} ${object.kind}`, { ...object, revision });
+  }
+  await Promise.all(
+    [...kinds.values()].map(async ({ apiVersion, kind, revision }) => {
+      const resource = (await resourcesOf(api, apiVersion)).find(
+        (one) => one.kind === kind && !one.name.includes('/'),
+      );
+      if (resource === undefined) return;
+      // The watch cache answers this, as soon as it has that revision. The server's informers watch that cache.
+      const query = `resourceVersion=${revision}&fieldSelector=metadata.name=none`;
+      await api.askForText('GET', `${pathOf(apiVersion)}/${resource.name}?${query}`);
+    }),
+  );
+  if (restored.some(({ key }) => policyKeys.test(key)))
+    await systemClock.sleep(policyRefreshMs, { signal });
+}
+
+/** Tests that define a kind again wait until discovery has it, and must not meet the old one there. */
+async function awaitRemoval(api: KubernetesApi, { spec }: Crd, signal: AbortSignal): Promise<void> {
+  const isGone = async (): Promise<true | undefined> => {
+    const lists = await Promise.all(
+      spec.versions.map(({ name }) => resourcesOf(api, `${spec.group}/${name}`)),
+    );
+    return lists.flat().every(({ name }) => name !== spec.names.plural) || undefined;
+  };
+  await poll(isGone, {
+    clock: systemClock,
+    what: 'the removal of a CRD',
+    timeoutMs: waitMs,
+    signal,
+  });
+}
+
+async function resourcesOf(api: KubernetesApi, apiVersion: string): Promise<readonly Resource[]> {
+  try {
+    return (await api.ask<{ resources: Resource[] }>('GET', pathOf(apiVersion))).resources;
+  } catch (error) {
+    if (error instanceof Refusal && error.status === 404) return [];
+    throw error;
+  }
+}
+
+function pathOf(apiVersion: string): string {
+  return `/${apiVersion.includes('/') ? 'apis' : 'api'}/${apiVersion}`;
+}

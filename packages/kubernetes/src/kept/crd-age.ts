@@ -1,0 +1,38 @@
+// An API server delays each create of a custom resource by 2 s while its CRD has been established for less than 5 s.
+// That would hit the first runs on a kept server and not the later ones, so every CRD is made to look older.
+import type { Etcd3Client } from '@corral/etcd-client/v3';
+import { systemClock } from '@corral/kit';
+import { crdKeys } from '../changes/stored.js';
+
+type Crd = {
+  readonly status?: {
+    readonly conditions?: { type: string; status: string; lastTransitionTime: string }[] | null;
+  };
+};
+
+const [youngMs, backdatedMs] = [5_000, 60_000];
+
+/** Works until `signal` aborts. */
+export async function backdateCrds(
+  store: Etcd3Client,
+  prefix: string,
+  signal: AbortSignal,
+): Promise<void> {
+  for await (const { type, kv } of store.watch({ prefix: prefix + crdKeys }, { signal })) {
+    if (type === 'delete') continue;
+    const crd = JSON.parse(kv.value) as Crd;
+    const established = crd.status?.conditions?.find((one) => one.type === 'Established');
+    const now = systemClock.wallTime();
+    if (
+      established?.status !== 'True' ||
+      now - Date.parse(established.lastTransitionTime) > youngMs
+    )
+      continue;
+    established.lastTransitionTime = new Date(now - backdatedMs).toISOString().replace(/\.\d+/, '');
+    // If another write comes first, its event follows.
+    await store.txn({
+      if: [{ key: kv.key, modRevision: kv.modRevision }],
+      then: [{ put: kv.key, value: JSON.stringify(crd) }],
+    });
+  }
+}

@@ -1,0 +1,185 @@
+// One API server with a suite's flags, which Corral owns and resets for each lease.
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Etcd3Client } from '@corral/etcd-client/v3';
+import { poll, systemClock } from '@corral/kit';
+import { freePort } from '@corral/witness/kubernetes';
+import {
+  crdKeys,
+  isAutoRegistered,
+  isWrittenByServer,
+  jsonStorage,
+  objectIn,
+} from '../changes/stored.js';
+import { KubernetesApi } from '../control-plane/api.js';
+import { Baseline } from '../control-plane/baseline.js';
+import { wordsOf } from '../control-plane/control-plane.js';
+import { startGuarded } from '../control-plane/guarded.js';
+import type { Programs } from '../control-plane/programs.js';
+import type { Secrets } from '../control-plane/secrets.js';
+import { awaitCaches } from './caches.js';
+import { backdateCrds } from './crd-age.js';
+import { InstalledCrds } from './installed-crds.js';
+
+export type Recipe = {
+  /** Equal for starts that one server can serve. */
+  readonly key: string;
+  /** `content` is that of the input file which the flag names. */
+  readonly flags: readonly {
+    readonly name: string;
+    readonly value: string | undefined;
+    readonly content: Buffer | undefined;
+  }[];
+  readonly variables: Readonly<Record<string, string | undefined>>;
+};
+
+export type KeptOptions = {
+  readonly programs: Programs;
+  readonly etcdServers: readonly string[];
+  readonly secrets: Secrets;
+  readonly store: Etcd3Client;
+  readonly folder: string;
+};
+
+const [bootMs, resetMs] = [90_000, 10_000];
+const bootObjects = [
+  ...['default', 'kube-system', 'kube-public', 'kube-node-lease'].map(
+    (name) => `namespaces/${name}`,
+  ),
+  'namespaces/default/services/kubernetes',
+];
+
+export class KeptServer {
+  readonly key: string;
+  /** Of its keys in the store. */
+  readonly prefix: string;
+  /** On 127.0.0.1, once it has booted. */
+  port = 0;
+  /** The working directory of its last lease. */
+  cwd: string | undefined;
+  readonly #options: KeptOptions;
+  readonly #recipe: Recipe;
+  readonly #folder: string;
+  readonly #installed: InstalledCrds;
+  readonly #ended = new AbortController();
+  #process: ChildProcess | undefined;
+  #api: KubernetesApi | undefined;
+  #baseline: Baseline | undefined;
+  #keptCrds: ReadonlySet<string> = new Set();
+  #isSpoiled = false;
+
+  constructor(options: KeptOptions, recipe: Recipe, number: number) {
+    this.#options = options;
+    this.#recipe = recipe;
+    this.key = recipe.key;
+    this.prefix = `/kept-${number}/`;
+    this.#folder = join(options.folder, `kept-${number}`);
+    this.#installed = new InstalledCrds(this.#folder);
+  }
+
+  async boot(): Promise<void> {
+    const { secrets, store } = this.#options;
+    const { signal } = this.#ended;
+    this.port = await freePort();
+    signal.throwIfAborted();
+    this.#spawn();
+    const { ca, front } = secrets;
+    const api = new KubernetesApi({ url: `https://127.0.0.1:${this.port}`, ca, front });
+    this.#api = api;
+    const isReady = async (): Promise<true> => {
+      await api.askForText('GET', '/readyz');
+      for (const path of bootObjects) await api.askForText('GET', `/api/v1/${path}`);
+      return true;
+    };
+    const waiting = { clock: systemClock, what: 'a ready API server', timeoutMs: bootMs, signal };
+    await poll(() => isReady().catch(() => undefined), waiting);
+    this.#baseline = await Baseline.of(store, this.prefix);
+    backdateCrds(store, this.prefix, signal).catch(() => this.spoil());
+  }
+
+  /** Before a lease. It also removes what a write of the last lease has stored after `cleanUp`. */
+  async prepareFor(cwd: string): Promise<void> {
+    if (cwd !== this.cwd) this.#keptCrds = new Set();
+    this.cwd = cwd;
+    await this.#reset();
+    this.#installed.forget();
+  }
+
+  /** After a lease. Rejects where the server cannot serve another. */
+  async cleanUp(): Promise<void> {
+    this.#keptCrds = (await this.#installed.read()) ?? this.#keptCrds;
+    await this.#reset();
+  }
+
+  /** The current lease is its last. */
+  spoil(): void {
+    this.#isSpoiled = true;
+  }
+
+  async stop(): Promise<void> {
+    const process = this.#process;
+    const isRunning = process !== undefined && !this.#ended.signal.aborted;
+    this.#ended.abort();
+    this.#api?.close();
+    // It keeps nothing: the store has it all.
+    if (isRunning && process.kill('SIGKILL')) await once(process, 'exit');
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+
+  #spawn(): void {
+    const { programs, secrets, etcdServers } = this.#options;
+    mkdirSync(this.#folder, { mode: 0o700 });
+    const theirs = this.#recipe.flags.map(({ name, value, content }, i) => {
+      if (content === undefined) return value === undefined ? `--${name}` : `--${name}=${value}`;
+      // envtest deletes its directories.
+      const copy = join(this.#folder, `${i}-${name}`);
+      writeFileSync(copy, content, { mode: 0o600 });
+      return `--${name}=${copy}`;
+    });
+    const ours = wordsOf({
+      ...secrets.servingFlags,
+      ...jsonStorage,
+      ...this.#installed.writeFlags(),
+      'secure-port': String(this.port),
+      'cert-dir': this.#folder,
+      'etcd-servers': etcdServers.join(),
+      'etcd-prefix': this.prefix.slice(0, -1),
+    });
+    const log = openSync(join(this.#folder, 'kube-apiserver.log'), 'a');
+    const environment = { ...process.env, ...this.#recipe.variables };
+    this.#process = startGuarded([programs.apiServer, ...theirs, ...ours], log, environment);
+    closeSync(log);
+    for (const event of ['exit', 'error']) this.#process.once(event, () => this.#ended.abort());
+  }
+
+  async #reset(): Promise<void> {
+    const [api, baseline] = [this.#api, this.#baseline];
+    if (this.#isSpoiled || api === undefined || baseline === undefined) {
+      throw new Error('the API server cannot be reused');
+    }
+    const { signal } = this.#ended;
+    const restore = async (): Promise<true> => {
+      const restored = await baseline.settle(
+        (round) => (round === 1 ? Promise.resolve() : systemClock.sleep(50)),
+        { stays: (key, value, isNew) => this.#stays(key, value, isNew) },
+      );
+      await awaitCaches(api, restored, signal);
+      return true;
+    };
+    await poll(restore, { clock: systemClock, what: 'a reset', timeoutMs: resetMs, signal });
+  }
+
+  #stays(key: string, value: string, isNew: boolean): boolean {
+    if (key.startsWith(crdKeys)) return this.#keptCrds.has(key.slice(crdKeys.length));
+    const object = objectIn(value);
+    if (object === undefined) return false;
+    if (isAutoRegistered(object)) return true;
+    // The server writes a few objects, and the status of a few others, after it is ready.
+    const isLate = isNew
+      ? !key.startsWith('ipaddresses/')
+      : /^(flowschemas|servicecidrs)\//.test(key);
+    return isLate && isWrittenByServer(object);
+  }
+}

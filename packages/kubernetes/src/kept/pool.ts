@@ -1,0 +1,80 @@
+// The API servers that outlive a run. Each is leased to one start at a time, and reset in between.
+import type { ChangeLog } from '../changes/change-log.js';
+import { KeptServer } from './kept-server.js';
+import type { KeptOptions, Recipe } from './kept-server.js';
+
+/** Each takes some 300 MB. */
+const idleMax = 2;
+
+export class Pool {
+  readonly #options: KeptOptions & { readonly log: ChangeLog };
+  /** In the order of their first starts, so that a suite with several gets the same ones in each run. */
+  readonly #servers = new Set<KeptServer>();
+  /** The longest idle first. Each with its reset, which never rejects. */
+  readonly #idle = new Map<KeptServer, Promise<void>>();
+  readonly #stopping = new Set<Promise<unknown>>();
+  /** Keys of recipes with which no server came up. */
+  readonly #unfit = new Set<string>();
+  #count = 0;
+  #isClosed = false;
+
+  constructor(options: KeptOptions & { readonly log: ChangeLog }) {
+    this.#options = options;
+  }
+
+  /**
+   * A server in its state after boot, but for the CRDs of tests in `cwd`. Undefined where none comes up, or `gone` has
+   * aborted. Never rejects.
+   */
+  async lease(recipe: Recipe, cwd: string, gone: AbortSignal): Promise<KeptServer | undefined> {
+    while (!this.#isClosed && !this.#unfit.has(recipe.key) && !gone.aborted) {
+      const fitting = [...this.#servers].filter(
+        (one) => this.#idle.has(one) && one.key === recipe.key,
+      );
+      const idle = fitting.find((one) => one.cwd === cwd) ?? fitting[0];
+      const server = idle ?? new KeptServer(this.#options, recipe, this.#count++);
+      const reset = this.#idle.get(server);
+      this.#idle.delete(server);
+      this.#servers.add(server);
+      try {
+        await (reset ?? server.boot());
+        await server.prepareFor(cwd);
+        return server;
+      } catch {
+        if (idle === undefined) this.#unfit.add(recipe.key);
+        this.#stop(server);
+      }
+    }
+    return undefined;
+  }
+
+  release(server: KeptServer): void {
+    if (this.#isClosed) return;
+    const reset = this.#options.log.exclude(server.prefix).then(() => server.cleanUp());
+    this.#idle.set(
+      server,
+      reset.catch(() => this.#stop(server)),
+    );
+    for (const oldest of [...this.#idle.keys()].slice(0, -idleMax)) this.#stop(oldest);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    for (const server of this.#servers) this.#stop(server);
+    await Promise.all(this.#stopping);
+  }
+
+  #stop(server: KeptServer): void {
+    this.#idle.delete(server);
+    if (!this.#servers.delete(server)) return;
+    const stopped: Promise<unknown> = server
+      .stop()
+      .then(() =>
+        this.#isClosed ? undefined : this.#options.store.delete({ prefix: server.prefix }),
+      )
+      // Keys that stay only take room.
+      .catch(() => undefined)
+      .finally(() => this.#stopping.delete(stopped));
+    this.#stopping.add(stopped);
+  }
+}
