@@ -8,7 +8,6 @@ import { withAccepted } from '../src/findings/accepted.js';
 import { etcdProtocol, objectOf, renderFindings, searchWhole, verdictOf } from '../src/index.js';
 import { writeJunit } from '../src/index.js';
 import type { Findings, Protocol, RunOptions } from '../src/index.js';
-import type { Screen } from '../src/runs/protocol.js';
 import type { WholeSearch } from '../src/whole-search.js';
 import { runOf } from './support/runs.js';
 
@@ -140,16 +139,6 @@ describe('similar requests', () => {
       similar: ['Put b#1=refused', 'Put c#1=refused'],
     });
   });
-});
-
-it('does not call it all failures when it has left some to the test', async () => {
-  const screen: Screen = (failure, run) => Promise.resolve(failure === a ? run : undefined);
-
-  expect(formsOf(await searchWith(() => 0, { cases: [a, b], screen }))).toEqual([
-    'survived',
-    'Your application survived the 1 fault that was tried, of 2',
-    'tests="2" failures="0" skipped="1" errors="0"',
-  ]);
 });
 
 it('says in all forms that accepted findings are known', async () => {

@@ -1,17 +1,15 @@
 // What a whole search has found.
 import type { Failure } from '@corral/witness';
-import { masked } from '../plan/shapes.js';
 import type { Aside } from '../plan/subject.js';
 import type { Attempt } from '../runs/attempt.js';
-import { isSilent, isSuspect } from '../runs/examine.js';
+import { isSuspect } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
-import { idOf } from '../runs/failure-id.js';
 import { isAcceptedIn } from './accepted-entries.js';
-import { assertionOf, placeOf } from './assertion.js';
+import { groupsOf } from './alike.js';
 import { rankingBy, strictRanker } from './rank.js';
 import type { Ranker, Ranking } from './rank.js';
 
-/** Failed runs in which the same assertion fails. */
+/** Runs in which the same assertion fails, or the same data ends differently. */
 export type Finding = {
   readonly outcome: Outcome;
   /** Others that say the same. */
@@ -86,7 +84,7 @@ export function findingsOf(
   const telling = failed.filter(
     (one) => !passedUp.has(one) && (one.verdict === 'broken' || isSuspect(one)),
   );
-  const groups = sameAssertions(telling, rank).map(([outcome, ...alike]): Finding => {
+  const groups = groupsOf(telling, rank).map(([outcome, ...alike]): Finding => {
     const ranked = rank(outcome);
     // Proven ones come first, and prove those in which the same assertion fails.
     const isOpen = ranked.rank === 'finding' && outcome.verdict !== 'broken';
@@ -121,31 +119,3 @@ const unconfirmed = rankingBy(
   'unconfirmed',
   'it looks like a bug, but too few runs show that the fault is the cause',
 );
-
-function sameAssertions(
-  outcomes: readonly Outcome[],
-  rank: Ranker,
-): readonly (readonly [Outcome, ...Outcome[]])[] {
-  const groups = new Map<string, [Outcome, ...Outcome[]]>();
-  for (const outcome of outcomes) {
-    const key = assertionKey(outcome, rank(outcome));
-    groups.set(key, [...(groups.get(key) ?? []), outcome] as [Outcome, ...Outcome[]]);
-  }
-  return [...groups.values()];
-}
-
-/** The same for failed runs that are one finding. */
-export function assertionKey(outcome: Outcome, { evidence }: Ranking): string {
-  const { failure, shown, differences = [] } = outcome;
-  if (isSilent(outcome)) {
-    const major = differences.filter(({ isMinor }) => !isMinor);
-    const keys = (major.length > 0 ? major : differences).map(({ key }) => key);
-    return [evidence, ...new Set(keys.toSorted())].join('\n');
-  }
-  const assertion = assertionOf(shown);
-  const { tests, message, line } = assertion;
-  // A run that hangs or says nothing has no assertion to compare.
-  const isMute = message.length === 0 || (shown.isHung && !shown.result?.failure);
-  const what = isMute ? [idOf(failure)] : line === undefined ? message.map(masked) : [];
-  return [evidence, ...tests, placeOf(assertion), ...what].join('\n');
-}

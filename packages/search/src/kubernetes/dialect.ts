@@ -88,12 +88,16 @@ export const kubernetesDialect: Dialect = {
   hasTestLibrary: false,
   wordsOf(kind, hit) {
     const words = (failureWords as Partial<Record<FailureKind, FailureWords>>)[kind];
-    const [verb = ''] = kind === 'answer-lost' ? (hit?.name.split(' ') ?? []) : [];
+    // A subresource, such as an eviction, is no object with a name to choose.
+    const [, verb = ''] =
+      /^(\w+) (?!\w+ of )/.exec(kind === 'answer-lost' ? (hit?.name ?? '') : '') ?? [];
     return words && { ...words, advice: adviceByVerb[verb] ?? words.advice };
   },
   explain,
   looseName: (name) => name,
   momentsOf: () => [],
+  // Each reconciliation reads the same again.
+  isRoutine: ({ sort, answer }) => sort === 'read' && (answer === 'found' || answer === 'listed'),
 };
 
 function explain({ seen }: Attempt): readonly string[] {

@@ -2,6 +2,7 @@
 // waited. Nor is a passed one: the objects may have ended differently.
 import { settledMs } from '@corral/witness/kubernetes';
 import type { Roles } from '@corral/witness/kubernetes';
+import { assertionOf, placeOf } from '../findings/assertion.js';
 import { hasCrashedOutsideTest } from '../runners/output.js';
 import { hitOf, linesOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
@@ -36,8 +37,10 @@ export function assess(runs: Runs, roles: Roles): Assessment {
 function ofFailed({ faulted, baselines, isStrict }: Runs): Judged {
   const [first] = faulted;
   const waited = faulted.find(({ pause }) => pause !== undefined);
-  const shown = waited !== undefined && waited.code !== 0 ? waited : first;
-  const differences = differencesOf(shown, baselines);
+  const last = waited !== undefined && waited.code !== 0 ? waited : first;
+  // The pause would show in the times of the same failure.
+  const shown = placeOf(assertionOf(last)) === placeOf(assertionOf(first)) ? first : last;
+  const differences = differencesOf(last, baselines);
   const judged = (
     evidence: NonNullable<Judged['harm']>['evidence'],
     said: string,
@@ -58,9 +61,9 @@ function ofFailed({ faulted, baselines, isStrict }: Runs): Judged {
       'the test ended before the operator could react: it passes when it is made to wait',
     );
   }
-  const isPatient = quietMsOf(shown) >= quietEnoughMs;
+  const isPatient = quietMsOf(last) >= quietEnoughMs;
   const next = isPatient || waited !== undefined ? undefined : pausing(first, true, patienceMs);
-  const lateMs = lateMsOf(shown);
+  const lateMs = lateMsOf(last);
   if (lateMs !== undefined) {
     const said = `the test ended before the operator could react: objects were still changing ${Math.ceil(lateMs)} ms later`;
     return judged('short-wait', said, next);
@@ -76,7 +79,7 @@ function ofFailed({ faulted, baselines, isStrict }: Runs): Judged {
       'the objects ended as they do without the fault, so the test checks something else: an event, a call, or a passing state';
     return judged('unexplained', said, next);
   }
-  return judged('wrong-result', isPatient ? notRepaired(shown) : '', next);
+  return judged('wrong-result', isPatient ? notRepaired(last) : '', next);
 }
 
 function ofPassed({ faulted, baselines }: Runs): Judged {
@@ -142,7 +145,7 @@ function isDuplicate({ isSurplus, isMinor }: ObjectDifference): boolean {
 }
 
 function notRepaired(shown: Attempt): string {
-  return `The operator did not repair that: no object changed for ${Math.floor(quietMsOf(shown) / 1000)} s.`;
+  return `More time does not help: no object changed for ${Math.floor(quietMsOf(shown) / 1000)} s.`;
 }
 
 function pausing(first: Attempt, hasFault: boolean, quietMs: number): NextRun {

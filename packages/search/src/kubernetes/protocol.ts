@@ -47,7 +47,7 @@ export function kubernetesProtocol({
         one.isSpared !== true &&
         !spares(one) &&
         !isAside(one) &&
-        (one.sort === 'event' || !isOfInformer(one, all));
+        (one.sort === 'event' || (one.verb !== 'list' && one.verb !== 'watch'));
       return {
         ...(all.some(isWork) ? cases : { cases: [], similar: [], races: [] }),
         said: saidOf(roles, all, shared),

@@ -50,7 +50,7 @@ export function quietMsOf(run: Attempt): number {
   const faultEnd = faultEndIn(seen);
   // A watch that is never resumed is the operator's doing.
   const healed = faultEnd === Infinity ? (hitOf(run)?.at ?? 0) : faultEnd;
-  const last = changeTimesIn(run).findLast((at) => at <= until) ?? 0;
+  const last = changeTimesIn(run).findLast((at) => at < until) ?? 0;
   return until - Math.max(healed, last);
 }
 

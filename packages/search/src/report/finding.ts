@@ -64,7 +64,10 @@ function othersOf({ outcome, alike }: Finding): string {
       (one) => `    ${one.shown.test === outcome.shown.test ? idOf(one.failure) : labelOf(one)}\n`,
     );
   const more = alike.length - ids.length;
-  return `  ${isSilent(outcome) ? 'The same differences come' : 'The same assertion fails'} with:\n${ids.join('')}${more > 0 ? `    and ${more} more\n` : ''}`;
+  const isOneAssertion = [outcome, ...alike].every(
+    (one) => !isSilent(one) && one.shown.test === outcome.shown.test,
+  );
+  return `  ${isOneAssertion ? 'The same assertion fails' : 'The objects end the same way'} with:\n${ids.join('')}${more > 0 ? `    and ${more} more\n` : ''}`;
 }
 
 function inTest({ failure, shown }: Outcome, command: readonly string[]): string {

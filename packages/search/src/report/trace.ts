@@ -1,7 +1,6 @@
 // The requests that tell how a failure did harm, with the client that sent each.
 import { haveCommonKeys } from '@corral/witness';
 import type { Seen } from '@corral/witness';
-import type { Phase } from '../runners/runner.js';
 import { cameFirst, retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import { dialectOf, saidOf } from './words.js';
@@ -12,49 +11,51 @@ const after = 8;
 /** The same again and again. */
 type Row = { readonly first: Seen; last: Seen; times: number };
 
+type Line = { readonly at: number; readonly text: string };
+
 export function traceOf(shown: Attempt): string {
   const { seen, failure } = shown;
   const hit = seen.find((one) => one.failure !== undefined);
   const isHeld = failure?.kind === 'overtaken';
   const second = hit && (isHeld ? cameFirst : retryOf)(hit, shown);
   const secondMark = isHeld ? '  <- the other one' : '  <- retry';
-  const rows = rowsOf(seen, hit);
-  const chosen = chosenOf(rows, hit);
-  const hasClients = new Set(seen.map(({ client }) => client)).size > 1;
-  const width = Math.max(0, ...chosen.map((at) => nameOfClient((rows[at] as Row).first).length));
   const dialect = dialectOf(shown);
-  const moments = dialect.momentsOf(shown);
-  const told = moments.map((one, i) => {
+  const cleanUpAt = marksOf(shown).find(({ text }) => text === '[clean-up]')?.at ?? Infinity;
+  const isMinor = (one: Seen): boolean =>
+    one !== second &&
+    (dialect.isRoutine?.(one) === true || (one.at > cleanUpAt && cleanUpAt > (hit?.at ?? 0)));
+  const rows = rowsOf(seen, hit);
+  const chosen = chosenOf(rows, hit, isMinor);
+  const hasClients = new Set(seen.map(({ client }) => client)).size > 1;
+  const width = Math.max(0, ...chosen.map((at) => senderOf((rows[at] as Row).first).length));
+  const told = dialect.momentsOf(shown).map((one, i) => {
     return lineOf(one.at, `${one.text}${i === 0 ? '  <- the fault' : ''}`);
   });
-  const requests = chosen.map((at, i) => {
+  const requests = chosen.map((at, i): Line => {
     const { first, last, times } = rows[at] as Row;
-    const phase = phaseAt(first.at, shown);
-    const previous = rows[chosen[i - 1] ?? -1];
-    const isNew =
-      phase !== undefined &&
-      (previous === undefined || phaseAt(previous.first.at, shown) !== phase);
-    const heading = isNew ? `${''.padStart(12)}[${phase}]\n` : '';
     const gap = i > 0 && at > (chosen[i - 1] ?? 0) + 1 ? `${'…'.padStart(10)}\n` : '';
-    const client = hasClients ? `${nameOfClient(first).padEnd(width)}  ` : '';
+    const client = hasClients ? `${senderOf(first).padEnd(width)}  ` : '';
     const more = times === 1 ? '' : `, ${times} times until ${Math.round(last.at)} ms`;
     const mark = first === hit ? '  <- the fault' : first === second ? secondMark : '';
-    return (
-      gap +
-      heading +
-      lineOf(first.at, `${client}${first.text}   ${saidOf(first, dialect)}${more}${mark}`)
-    );
+    const text = `${client}${first.text}   ${saidOf(first, dialect)}${more}${mark}`;
+    return { at: first.at, text: gap + lineOf(first.at, text) };
   });
-  return [...told, ...requests].join('');
+  const marks = marksOf(shown).map(({ at, text }) => ({ at, text: lineOf(at, text) }));
+  const lines = [...marks, ...requests].toSorted((a, b) => a.at - b.at);
+  return [...told, ...lines.map(({ text }) => text)].join('');
 }
 
-function nameOfClient({ client = '?', isSpared }: Seen): string {
-  return isSpared === true ? 'test' : client;
+/** The phases of the test and its failure, where its runner tells their times. */
+function marksOf({ result, from }: Attempt): readonly Line[] {
+  const phases = (result?.phases ?? []).map(({ phase, at }) => ({ at, text: `[${phase}]` }));
+  const failedAt = result?.failure?.at;
+  const failure = failedAt === undefined ? [] : [{ at: failedAt, text: 'the test fails' }];
+  return [...failure, ...phases].map(({ at, text }) => ({ at: at - from, text }));
 }
 
-/** Where the test's runner tells. */
-function phaseAt(at: number, { result, from }: Attempt): Phase | undefined {
-  return result?.phases?.findLast((one) => one.at - from <= at)?.phase;
+function senderOf(request: Seen): string {
+  const { client = '?', isSpared, sender } = request as Seen & { readonly sender?: string };
+  return isSpared === true ? 'test' : (sender ?? client);
 }
 
 function rowsOf(seen: readonly Seen[], hit: Seen | undefined): readonly Row[] {
@@ -70,13 +71,18 @@ function rowsOf(seen: readonly Seen[], hit: Seen | undefined): readonly Row[] {
 }
 
 /** The places of the rows to show. Those about the same keys matter most, then those that are nearest. */
-function chosenOf(rows: readonly Row[], hit: Seen | undefined): readonly number[] {
+function chosenOf(
+  rows: readonly Row[],
+  hit: Seen | undefined,
+  isMinor: (request: Seen) => boolean,
+): readonly number[] {
   const at = rows.findIndex(({ first }) => first === hit);
   const isAkin = ({ first }: Row): boolean =>
     hit !== undefined && haveCommonKeys(keysOf(first), keysOf(hit));
   const choose = (places: readonly number[], count: number): readonly number[] => {
-    const akin = places.filter((place) => isAkin(rows[place] as Row));
-    return [...new Set([...akin, ...places])].slice(0, count);
+    const major = places.filter((place) => !isMinor((rows[place] as Row).first));
+    const akin = major.filter((place) => isAkin(rows[place] as Row));
+    return [...new Set([...akin, ...major, ...places])].slice(0, count);
   };
   const places = [...rows.keys()];
   return [

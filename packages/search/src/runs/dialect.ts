@@ -39,6 +39,8 @@ export interface Dialect {
   explain(shown: Attempt): readonly string[];
   /** For a test: with stars for what a fix is likely to change, as far as it still names the request that failed. */
   looseName(name: string, shown: Attempt): string;
+  /** A trace has room for such a request only where nothing else happened. */
+  isRoutine?(request: Seen): boolean;
   /** The first one is the fault. */
   momentsOf(shown: Attempt): readonly Moment[];
 }

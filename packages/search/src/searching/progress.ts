@@ -1,7 +1,7 @@
 // The lines that a search prints while it runs.
 import { counted } from '@corral/kit';
 import type { Subject, Trial } from '../plan/subject.js';
-import { asideWords } from '../report/coverage.js';
+import { lineOfAside } from '../report/coverage.js';
 import { idOf } from '../runs/failure-id.js';
 import { nameOf } from './session.js';
 import type { Session } from './session.js';
@@ -12,7 +12,7 @@ const marks = { finding: '✗', 'to-review': '?', 'passed-up': '↑' };
 export function lineOfBaseline({ plan }: Session, subject: Subject): string {
   const { aside, isRacy, plain, planned } = subject;
   const name = nameOf(subject);
-  if (aside !== undefined) return `  - set aside: ${name} ${asideWords[aside.reason]}\n`;
+  if (aside !== undefined) return `  - set aside: ${lineOfAside(aside)}\n`;
   const cases = planned.filter(({ depth }) => depth === 'case').length;
   if (isRacy) {
     const rate = `failed ${plain.failed} of ${plain.tries} runs without a fault`;

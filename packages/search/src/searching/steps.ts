@@ -1,5 +1,5 @@
 // What a job does next: a baseline, a fault, or the proof of a failure.
-import { assertionKey } from '../findings/findings.js';
+import { areAlike, symptomsOf } from '../findings/alike.js';
 import { isAcceptedIn } from '../findings/accepted-entries.js';
 import type { Target } from '../plan/plan.js';
 import type { Subject, Trial } from '../plan/subject.js';
@@ -61,14 +61,16 @@ function unprovenIn(session: Session, isFree: (subject: Subject) => boolean) {
     .map((one) => ({ ...one, ranking: rank(one.outcome) }))
     .filter(({ ranking }) => ranking.rank !== 'passed-up');
   const proven = failed.filter(({ outcome }) => outcome.verdict === 'broken');
-  const assertions = new Set(proven.map(({ outcome, ranking }) => assertionKey(outcome, ranking)));
+  const known = proven.map(({ outcome }) => symptomsOf(outcome, rank));
   const shapes = new Set(proven.map(({ trial }) => trial.planned.shape));
   const open = failed
-    .filter(({ subject, outcome, trial, ranking }) => {
+    .filter(({ subject, outcome, trial }) => {
       if (outcome.verdict === 'broken' || !isFree(subject)) return false;
       // A baseline run that has failed since may have taken its proof away.
       const isDue = trial.isConfirmed !== true || trial.outcome.verdict === 'broken';
-      return isDue && (wishes.only.length > 0 || !assertions.has(assertionKey(outcome, ranking)));
+      if (!isDue || wishes.only.length > 0) return isDue;
+      const symptoms = symptomsOf(outcome, rank);
+      return !known.some((one) => areAlike(one, symptoms));
     })
     .toSorted(
       (a, b) =>

@@ -1,0 +1,60 @@
+// Which failed runs are one finding.
+import { masked } from '../plan/shapes.js';
+import { isSilent } from '../runs/examine.js';
+import type { Outcome } from '../runs/examine.js';
+import { idOf } from '../runs/failure-id.js';
+import { assertionOf, placeOf } from './assertion.js';
+import type { Ranker } from './rank.js';
+
+/** What a run has in common with others of its finding. */
+export type Symptoms = {
+  readonly test: string | undefined;
+  /** Undefined where the test has passed. */
+  readonly assertion: string | undefined;
+  /** Undefined where the data shows nothing. */
+  readonly data: string | undefined;
+};
+
+/** The first of each group stands for it. */
+export function groupsOf(
+  outcomes: readonly Outcome[],
+  rank: Ranker,
+): readonly (readonly [Outcome, ...Outcome[]])[] {
+  const groups: { readonly symptoms: Symptoms; readonly all: [Outcome, ...Outcome[]] }[] = [];
+  for (const outcome of outcomes) {
+    const symptoms = symptomsOf(outcome, rank);
+    const group = groups.find((one) => areAlike(one.symptoms, symptoms));
+    if (group === undefined) groups.push({ symptoms, all: [outcome] });
+    else group.all.push(outcome);
+  }
+  return groups.map(({ all }) => all);
+}
+
+/** One bug leaves the same wrong data in many tests. Two assertions of one test are two bugs, whatever the data. */
+export function areAlike(one: Symptoms, other: Symptoms): boolean {
+  const haveFailed = one.assertion !== undefined && other.assertion !== undefined;
+  if (haveFailed && one.test === other.test) return one.assertion === other.assertion;
+  return one.data !== undefined && one.data === other.data;
+}
+
+export function symptomsOf(outcome: Outcome, ranker: Ranker): Symptoms {
+  const { shown, differences = [] } = outcome;
+  const { rank, evidence } = ranker(outcome);
+  const major = differences.filter(({ isMinor }) => !isMinor);
+  const keys = (major.length > 0 ? major : differences).map(({ key }) => key).toSorted();
+  const kind = rank === 'finding' ? rank : evidence;
+  return {
+    test: shown.test,
+    assertion: isSilent(outcome) ? undefined : `${evidence}\n${assertionIn(outcome)}`,
+    data: keys.length === 0 ? undefined : [kind, ...new Set(keys)].join('\n'),
+  };
+}
+
+function assertionIn({ failure, shown }: Outcome): string {
+  const assertion = assertionOf(shown);
+  const { tests, message, line } = assertion;
+  // A run that hangs or says nothing has no assertion to compare.
+  const isMute = message.length === 0 || (shown.isHung && !shown.result?.failure);
+  const what = isMute ? [idOf(failure)] : line === undefined ? message.map(masked) : [];
+  return [...tests, placeOf(assertion), ...what].join('\n');
+}

@@ -1,0 +1,94 @@
+// A test that fails with a fault is a finding only if more time would not have helped its operator.
+import { expect, it } from 'vitest';
+import { renderFindings, verdictOf } from '../../src/index.js';
+import { ranksOf, searchOperator } from './played.js';
+import type { Play } from './played.js';
+
+/** The operator's write fails once. `recover` is what it does then, if it gets the time. */
+function ordering(play: Play, recover?: () => void, waitsMs = 0): void {
+  play.watch();
+  play.write('test', 'create', 'Order tea');
+  let isDone = play.write('operator', 'update', 'Order tea', { status: { phase: 'Done' } });
+  play.read(() => {
+    if (isDone || recover === undefined) return;
+    recover();
+    isDone = true;
+  });
+  if (isDone) return;
+  play.now += waitsMs;
+  play.fail('the order is not done');
+}
+
+const retry = (play: Play) => () =>
+  void play.write('operator', 'update', 'Order tea', { status: { phase: 'Done' } });
+
+it('is a finding when the operator stays stuck while the test is made to wait', async () => {
+  const { found, runs } = await searchOperator((play) => {
+    ordering(play);
+    play.cleanUp('Order tea');
+  });
+
+  expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
+  expect(runs).toContain('update order tea#1=refused, 6000 ms');
+  const report = renderFindings(found, ['./a.test']);
+  expect(report).toContain('at order_test.go:7');
+  expect(report).toContain('Order tea\n    - status.phase: "Done"\n    + status.phase: (not set)');
+  expect(report).toContain('no object changed for 6 s');
+  expect(report).toMatch(
+    /\[body\]\n.*<- the fault\n +40 ms {2}the test fails\n +350 ms {2}\[clean-up\]\n.*delete order tea/s,
+  );
+});
+
+it('is to review when the test passes once it is made to wait', async () => {
+  const { found } = await searchOperator((play) => ordering(play, retry(play)));
+
+  expect(ranksOf(found)).toEqual({ findings: [], toReview: ['short-wait'] });
+  expect(renderFindings(found, [])).toContain('the test ended before the operator could react');
+  expect(verdictOf(found)).toBe('untested');
+});
+
+it('is to review when the operator finishes after the test has given up', async () => {
+  const { found } = await searchOperator((play) => {
+    ordering(play);
+    if (play.failure !== undefined) retry(play)();
+    play.cleanUp('Order tea');
+  });
+
+  expect(ranksOf(found)).toEqual({ findings: [], toReview: ['short-wait'] });
+  expect(found.toReview[0]?.ranking.said).toContain('still changing 10 ms later');
+});
+
+it('is to review when the test cannot be made to wait', async () => {
+  const { found } = await searchOperator((play) => {
+    play.read = () => undefined;
+    ordering(play);
+  });
+
+  expect(ranksOf(found)).toEqual({ findings: [], toReview: ['short-wait'] });
+});
+
+it('does not make a test wait that waits long enough by itself', async () => {
+  const { found, runs } = await searchOperator((play) => ordering(play, undefined, 10_000));
+
+  expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
+  expect(runs.join()).not.toContain('ms');
+});
+
+it('is to review when the objects end as usual, and the test counts something else', async () => {
+  const { found } = await searchOperator((play) => {
+    play.watch();
+    play.write('test', 'create', 'Order tea');
+    const isFirst = play.write('operator', 'update', 'Order tea', { status: { phase: 'Done' } });
+    if (!isFirst) retry(play)();
+    play.read();
+    if (!isFirst) play.fail('the mock was called twice');
+  });
+
+  expect(ranksOf(found)).toEqual({ findings: [], toReview: ['unexplained'] });
+});
+
+it('is a finding at once with --strict', async () => {
+  const { found } = await searchOperator((play) => ordering(play, retry(play)), { isStrict: true });
+
+  expect(ranksOf(found)).toEqual({ findings: ['test-failed'], toReview: [] });
+});
