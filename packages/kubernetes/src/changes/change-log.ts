@@ -69,15 +69,16 @@ export class ChangeLog {
   }
 
   async #caughtUp(): Promise<Recording | undefined> {
-    if (this.#run === undefined) return undefined;
-    const { recording, over } = this.#run;
+    const run = this.#run;
+    if (run === undefined) return undefined;
+    const { recording, over } = run;
     try {
       const { revision } = await this.#store.put(markerKey, '');
       while (this.#revision < revision)
         await once(this.#progress, 'marker', { signal: over.signal });
     } catch {
       // A recording that has ended is complete.
-      if (this.#run?.recording === recording) recording.giveUp();
+      if (this.#run === run) recording.giveUp();
     }
     return recording;
   }

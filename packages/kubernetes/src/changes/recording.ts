@@ -4,10 +4,10 @@ import type { ObjectChange } from '@corral/witness/kubernetes';
 import {
   crdKeys,
   isAutoRegistered,
+  isRenewed,
   isWrittenByServer,
   objectIn,
   parseStored,
-  renewedKeys,
 } from './stored.js';
 import type { Stored } from './stored.js';
 
@@ -45,10 +45,13 @@ export class Recording {
     const key = kv.key.slice(prefix.length);
     const server = this.#servers.get(prefix);
     if (this.#changes === undefined || server === undefined) return;
-    if (renewedKeys.test(key) || allocationKeys.test(key)) return;
+    if (isRenewed(prefix, key) || allocationKeys.test(key)) return;
     const type = typeOf(event);
     const stored = parseStored((type === 'deleted' ? previous : kv)?.value ?? '');
-    if (stored === 'unreadable') return this.giveUp();
+    if (stored === 'unreadable') {
+      this.giveUp();
+      return;
+    }
     if (stored === undefined || isAutoRegistered(stored)) return;
     if (type !== 'deleted' && isWrittenByServer(stored)) return;
     const isCrd = key.startsWith(crdKeys);

@@ -12,11 +12,18 @@ export type Stored = ObjectChange['object'] & {
 export const jsonStorage = { 'storage-media-type': 'application/json' };
 /** Keys in this package are relative to the prefix of their server. */
 export const crdKeys = 'apiextensions.k8s.io/customresourcedefinitions/';
-/** Their owners renew them, and would be in trouble with an older version. */
-export const renewedKeys =
-  /^(masterleases\/|peerserverleases\/|leases\/(kube-node-lease\/|kube-system\/(kube-)?apiserver-))/;
+/** Of the API server that KUBECONFIG names. */
+export const ownPrefix = '/registry/';
+const serversLeases =
+  /^(masterleases\/|peerserverleases\/|leases\/kube-system\/(kube-)?apiserver-)/;
+const nodesLeases = /^leases\/kube-node-lease\/node-[123]$/;
 const ownManagers =
   /^(kube-apiserver|api-priority-and-fairness-|kubernetes-service-cidr-controller)/;
+
+/** Its owner, the server or one of our nodes, renews it and would be in trouble with an older version. */
+export function isRenewed(prefix: string, key: string): boolean {
+  return serversLeases.test(key) || (prefix === ownPrefix && nodesLeases.test(key));
+}
 
 /** `unreadable`: it is not JSON. Undefined: it is JSON, but no object of the API. */
 export function parseStored(value: string): Stored | 'unreadable' | undefined {

@@ -2,10 +2,8 @@
 // server: so no finalizer holds an object, and no namespace waits for a controller.
 import type { Etcd3Client, Operation } from '@corral/etcd-client/v3';
 import { ClusterError } from '@corral/kit';
-import { renewedKeys } from '../changes/stored.js';
+import { isRenewed, ownPrefix } from '../changes/stored.js';
 
-/** Of our own API server. */
-export const ownPrefix = '/registry/';
 /** As many as etcd takes in one transaction, and far less than the longest request. */
 const [operationsMax, bytesMax] = [128, 512 * 1024];
 
@@ -90,5 +88,5 @@ function unsettled(keys: readonly string[]): ClusterError {
 async function valuesIn(store: Etcd3Client, prefix: string): Promise<ReadonlyMap<string, Buffer>> {
   const { kvs } = await store.list({ prefix });
   const entries = kvs.map(({ key, valueBytes }) => [key.slice(prefix.length), valueBytes] as const);
-  return new Map(entries.filter(([key]) => !renewedKeys.test(key)));
+  return new Map(entries.filter(([key]) => !isRenewed(prefix, key)));
 }

@@ -6,13 +6,8 @@ import type { ChildProcess } from 'node:child_process';
 const guard = '(read -r end <&3; kill -KILL 0) >/dev/null 2>&1 & exec "$@" 3<&-';
 
 /** It has a group of its own, so that it gets a signal only from us. */
-export function startGuarded(
-  words: readonly string[],
-  output: 'inherit' | number,
-  env = process.env,
-): ChildProcess {
+export function startGuarded(words: readonly string[], output: 'inherit' | number): ChildProcess {
   const child = spawn('/bin/sh', ['-c', guard, 'sh', ...words], {
-    env,
     detached: true,
     stdio: ['ignore', output, output, 'pipe'],
   });

@@ -37,7 +37,11 @@ export function serveOnDemand({ host, port, realPort }: OnDemand, start: () => v
 function forward(client: Socket, port: number): void {
   if (client.destroyed) return;
   const real = connect({ host: '127.0.0.1', port, noDelay: true, allowHalfOpen: true });
-  const retry = (): void => void setTimeout(() => forward(client, port), retryMs);
+  // Loaded only now, since each run waits for the start of this program.
+  const retry = (): void =>
+    void import('@corral/kit').then(({ systemClock }) =>
+      systemClock.setTimer(retryMs, () => forward(client, port)),
+    );
   real.once('error', retry).once('connect', () => {
     real.off('error', retry).on('error', () => client.destroy());
     client.once('close', () => real.destroy());

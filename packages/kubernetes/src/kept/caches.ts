@@ -4,6 +4,7 @@ import { crdKeys, objectIn } from '../changes/stored.js';
 import { Refusal } from '../control-plane/api.js';
 import type { KubernetesApi } from '../control-plane/api.js';
 import type { Restored } from '../control-plane/baseline.js';
+import type { Audited } from './audit-log.js';
 
 type Resource = { readonly name: string; readonly kind: string };
 type Crd = {
@@ -15,20 +16,18 @@ type Crd = {
 };
 
 /** Admission remembers lookups of these for 30 s, and nothing makes it forget them. */
-const rememberedKeys = /^(limitranges|resourcequotas)\//;
+const remembered = /^(limitranges|resourcequotas)$/;
 /** Admission compiles these once a second. */
-const policyKeys = /^(validating|mutating)admissionpolic/;
+const policies = /^(validating|mutating)admissionpolic/;
 const policyRefreshMs = 1_200;
 const waitMs = 10_000;
 
-/** Rejects where a cache may still show the last run. */
+/** The watch caches, and discovery. */
 export async function awaitCaches(
   api: KubernetesApi,
   restored: readonly Restored[],
   signal: AbortSignal,
 ): Promise<void> {
-  const remembered = restored.find(({ key }) => rememberedKeys.test(key));
-  if (remembered !== undefined) throw new Error(`admission may remember ${remembered.key}`);
   const crds = restored.filter(({ key }) => key.startsWith(crdKeys));
   await Promise.all(crds.map(({ value }) => awaitRemoval(api, JSON.parse(value) as Crd, signal)));
   const kinds = new Map<string, { apiVersion: string; kind: string; revision: number }>();
@@ -48,17 +47,31 @@ export async function awaitCaches(
       await api.askForText('GET', `${pathOf(apiVersion)}/${resource.name}?${query}`);
     }),
   );
-  if (restored.some(({ key }) => policyKeys.test(key)))
-    await systemClock.sleep(policyRefreshMs, { signal });
+}
+
+/** After `awaitCaches`. Rejects where admission may still act on what those requests have created. */
+export async function awaitAdmission(
+  requests: readonly Audited[],
+  signal: AbortSignal,
+): Promise<void> {
+  const hasWritten = (resources: RegExp): boolean =>
+    requests.some(
+      ({ verb, resource = '' }) => /^(create|update|patch)$/.test(verb) && resources.test(resource),
+    );
+  if (hasWritten(remembered)) throw new Error('admission may remember a quota or a limit range');
+  if (hasWritten(policies)) await systemClock.sleep(policyRefreshMs, { signal });
 }
 
 /** Tests that define a kind again wait until discovery has it, and must not meet the old one there. */
 async function awaitRemoval(api: KubernetesApi, { spec }: Crd, signal: AbortSignal): Promise<void> {
   const isGone = async (): Promise<true | undefined> => {
-    const lists = await Promise.all(
-      spec.versions.map(({ name }) => resourcesOf(api, `${spec.group}/${name}`)),
-    );
-    return lists.flat().every(({ name }) => name !== spec.names.plural) || undefined;
+    for (const version of spec.versions.map(({ name }) => `${spec.group}/${name}`)) {
+      const resources = await resourcesOf(api, version);
+      if (resources.some(({ name }) => name === spec.names.plural)) return undefined;
+      if (resources.length > 0) continue;
+      if ((await api.askForText('GET', '/apis')).includes(`"${version}"`)) return undefined;
+    }
+    return true;
   };
   await poll(isGone, {
     clock: systemClock,

@@ -1,10 +1,11 @@
 // An API server delays each create of a custom resource by 2 s while its CRD has been established for less than 5 s.
-// That would hit the first runs on a kept server and not the later ones, so every CRD is made to look older.
+// That would hit the first runs on a kept server and not the later ones, so envtest's CRDs are made to look older.
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { systemClock } from '@corral/kit';
 import { crdKeys } from '../changes/stored.js';
 
 type Crd = {
+  readonly metadata: { readonly name: string };
   readonly status?: {
     readonly conditions?: { type: string; status: string; lastTransitionTime: string }[] | null;
   };
@@ -16,7 +17,10 @@ const [youngMs, backdatedMs] = [5_000, 60_000];
 export async function backdateCrds(
   store: Etcd3Client,
   prefix: string,
-  signal: AbortSignal,
+  {
+    isWanted,
+    signal,
+  }: { readonly isWanted: (name: string) => Promise<boolean>; readonly signal: AbortSignal },
 ): Promise<void> {
   for await (const { type, kv } of store.watch({ prefix: prefix + crdKeys }, { signal })) {
     if (type === 'delete') continue;
@@ -28,6 +32,7 @@ export async function backdateCrds(
       now - Date.parse(established.lastTransitionTime) > youngMs
     )
       continue;
+    if (!(await isWanted(crd.metadata.name))) continue;
     established.lastTransitionTime = new Date(now - backdatedMs).toISOString().replace(/\.\d+/, '');
     // If another write comes first, its event follows.
     await store.txn({

@@ -19,9 +19,10 @@ import { wordsOf } from '../control-plane/control-plane.js';
 import { startGuarded } from '../control-plane/guarded.js';
 import type { Programs } from '../control-plane/programs.js';
 import type { Secrets } from '../control-plane/secrets.js';
-import { awaitCaches } from './caches.js';
+import { AuditLog } from './audit-log.js';
+import { awaitAdmission, awaitCaches } from './caches.js';
 import { backdateCrds } from './crd-age.js';
-import { InstalledCrds } from './installed-crds.js';
+import { installedBy } from './installed-crds.js';
 
 export type Recipe = {
   /** Equal for starts that one server can serve. */
@@ -62,7 +63,7 @@ export class KeptServer {
   readonly #options: KeptOptions;
   readonly #recipe: Recipe;
   readonly #folder: string;
-  readonly #installed: InstalledCrds;
+  readonly #audit: AuditLog;
   readonly #ended = new AbortController();
   #process: ChildProcess | undefined;
   #api: KubernetesApi | undefined;
@@ -76,7 +77,7 @@ export class KeptServer {
     this.key = recipe.key;
     this.prefix = `/kept-${number}/`;
     this.#folder = join(options.folder, `kept-${number}`);
-    this.#installed = new InstalledCrds(this.#folder);
+    this.#audit = new AuditLog(this.#folder);
   }
 
   async boot(): Promise<void> {
@@ -96,7 +97,9 @@ export class KeptServer {
     const waiting = { clock: systemClock, what: 'a ready API server', timeoutMs: bootMs, signal };
     await poll(() => isReady().catch(() => undefined), waiting);
     this.#baseline = await Baseline.of(store, this.prefix);
-    backdateCrds(store, this.prefix, signal).catch(() => this.spoil());
+    const isWanted = async (name: string): Promise<boolean> =>
+      installedBy(await this.#audit.read()).has(name);
+    backdateCrds(store, this.prefix, { isWanted, signal }).catch(() => this.spoil());
   }
 
   /** Before a lease. It also removes what a write of the last lease has stored after `cleanUp`. */
@@ -104,13 +107,15 @@ export class KeptServer {
     if (cwd !== this.cwd) this.#keptCrds = new Set();
     this.cwd = cwd;
     await this.#reset();
-    this.#installed.forget();
+    this.#audit.forget();
   }
 
   /** After a lease. Rejects where the server cannot serve another. */
   async cleanUp(): Promise<void> {
-    this.#keptCrds = (await this.#installed.read()) ?? this.#keptCrds;
+    const requests = await this.#audit.read();
+    if (requests.length > 0) this.#keptCrds = installedBy(requests);
     await this.#reset();
+    await awaitAdmission(requests, this.#ended.signal);
   }
 
   /** The current lease is its last. */
@@ -141,15 +146,18 @@ export class KeptServer {
     const ours = wordsOf({
       ...secrets.servingFlags,
       ...jsonStorage,
-      ...this.#installed.writeFlags(),
+      ...this.#audit.writeFlags(),
       'secure-port': String(this.port),
       'cert-dir': this.#folder,
       'etcd-servers': etcdServers.join(),
       'etcd-prefix': this.prefix.slice(0, -1),
     });
     const log = openSync(join(this.#folder, 'kube-apiserver.log'), 'a');
-    const environment = { ...process.env, ...this.#recipe.variables };
-    this.#process = startGuarded([programs.apiServer, ...theirs, ...ours], log, environment);
+    const variables = Object.entries(this.#recipe.variables).map((pair) => pair.join('='));
+    this.#process = startGuarded(
+      ['env', ...variables, programs.apiServer, ...theirs, ...ours],
+      log,
+    );
     closeSync(log);
     for (const event of ['exit', 'error']) this.#process.once(event, () => this.#ended.abort());
   }

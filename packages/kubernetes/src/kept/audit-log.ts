@@ -1,0 +1,61 @@
+// The requests of a lease, from the server's own audit log.
+import { truncateSync, writeFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import { ownUser } from '../control-plane/api.js';
+
+export type Audited = {
+  readonly verb: string;
+  /** Undefined for discovery and health checks. */
+  readonly resource?: string | undefined;
+  readonly name?: string | undefined;
+};
+type Line = { readonly verb: string; readonly objectRef?: Omit<Audited, 'verb'> };
+
+const policy = {
+  apiVersion: 'audit.k8s.io/v1',
+  kind: 'Policy',
+  // At the first stage the order is that of the requests.
+  omitStages: ['ResponseStarted', 'ResponseComplete', 'Panic'],
+  rules: [
+    { level: 'None', users: ['system:apiserver', 'system:kube-aggregator', ownUser] },
+    { level: 'Metadata' },
+  ],
+};
+
+export class AuditLog {
+  readonly #policy: string;
+  readonly #log: string;
+
+  constructor(folder: string) {
+    this.#policy = join(folder, 'audit-policy.json');
+    this.#log = join(folder, 'audit.log');
+  }
+
+  /** Writes the policy, and gives the flags with which a server keeps the log. */
+  writeFlags(): Readonly<Record<string, string>> {
+    writeFileSync(this.#policy, JSON.stringify(policy));
+    writeFileSync(this.#log, '');
+    return {
+      'audit-policy-file': this.#policy,
+      'audit-log-path': this.#log,
+      // Megabytes. It is never rotated.
+      'audit-log-maxsize': '100000',
+    };
+  }
+
+  forget(): void {
+    truncateSync(this.#log);
+  }
+
+  /** Since `forget`, in order. */
+  async read(): Promise<readonly Audited[]> {
+    // The server may be writing the last line.
+    const lines = (await readFile(this.#log, 'utf8')).split('\n').slice(0, -1);
+    return lines.map((line) => {
+      const { verb, objectRef } = JSON.parse(line) as Line;
+      return { verb, resource: objectRef?.resource, name: objectRef?.name };
+    });
+  }
+}
