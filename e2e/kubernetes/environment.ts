@@ -1,0 +1,155 @@
+// An environment as controller-runtime's envtest starts it, for tests that drive a testbed in their own process.
+import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { generateKeyPairSync } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { request } from 'node:https';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { poll, systemClock } from '@corral/kit';
+import { freePorts, makeAuthority } from '@corral/kit/testing';
+
+export type Response = { readonly status: number; readonly body: string };
+export type Login = { readonly cert: Buffer; readonly key: Buffer } | { readonly token: string };
+export type Flags = Readonly<Record<string, string>>;
+type Options = {
+  readonly variables: Readonly<Record<string, string | undefined>>;
+  readonly cwd: string;
+  readonly flags?: Flags;
+};
+
+export const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+
+export class Environment implements AsyncDisposable {
+  readonly etcdUrl: string;
+  readonly #options: Options;
+  readonly #port: number;
+  readonly #folder: string;
+  readonly #serving: ReturnType<typeof makeAuthority>;
+  readonly #users: ReturnType<typeof makeAuthority>;
+  readonly #admin: Login;
+  /** The API server first. */
+  readonly #programs: ChildProcess[] = [];
+
+  private constructor(options: Options, etcdPort: number, port: number) {
+    this.#options = options;
+    this.etcdUrl = `http://127.0.0.1:${etcdPort}`;
+    this.#port = port;
+    this.#folder = mkdtempSync(join(options.cwd, 'envtest-'));
+    this.#serving = makeAuthority(this.#folder, 'serving');
+    this.#serving.issue('apiserver');
+    this.#users = makeAuthority(this.#folder, 'client-cert-auth-ca');
+    this.#admin = this.addUser('admin', ['system:masters']);
+    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    writeFileSync(join(this.#folder, 'sa.key'), privateKey.export({ type: 'sec1', format: 'pem' }));
+  }
+
+  static async start(options: Options): Promise<Environment> {
+    const [etcdPort = 0, peerPort = 0, port = 0] = await freePorts(3);
+    const environment = new Environment(options, etcdPort, port);
+    const { etcdUrl } = environment;
+    environment.#spawn('TEST_ASSET_ETCD', {
+      'advertise-client-urls': etcdUrl,
+      'data-dir': join(environment.#folder, 'data'),
+      'listen-client-urls': etcdUrl,
+      'listen-peer-urls': `http://127.0.0.1:${peerPort}`,
+    });
+    await until(async () => (await fetch(`${etcdUrl}/health`)).ok);
+    await environment.#startServer();
+    return environment;
+  }
+
+  addUser(name: string, groups: readonly string[]): Login {
+    const { cert, key } = this.#users.issue(name, { groups });
+    return { cert: readFileSync(cert), key: readFileSync(key) };
+  }
+
+  /** As envtest does at its start. */
+  async install(crd: { readonly metadata: { readonly name: string } }): Promise<void> {
+    const path = `${crds}/${crd.metadata.name}`;
+    const found = await this.ask('GET', path);
+    if (found.status === 404) await this.ask('POST', crds, crd);
+    else {
+      const { resourceVersion } = (JSON.parse(found.body) as { metadata: Flags }).metadata;
+      await this.ask('PUT', path, { ...crd, metadata: { ...crd.metadata, resourceVersion } });
+    }
+    await this.discover(crd.metadata.name);
+  }
+
+  /** Waits until the CRD of that name is served, in version v1. */
+  async discover(name: string): Promise<void> {
+    const [plural = '', ...group] = name.split('.');
+    await until(async () =>
+      (await this.ask('GET', `/apis/${group.join('.')}/v1`)).body.includes(`"${plural}"`),
+    );
+  }
+
+  async ask(method: string, path: string, object?: object, login = this.#admin): Promise<Response> {
+    const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+    const sent = request(`https://127.0.0.1:${this.#port}${path}`, {
+      method,
+      agent: false,
+      ca: readFileSync(this.#serving.cert),
+      ...('cert' in login && login),
+      headers: {
+        'content-type': type,
+        'user-agent': 'suite.test',
+        ...('token' in login && { authorization: `Bearer ${login.token}` }),
+      },
+    }).end(object && JSON.stringify(object));
+    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    return { status: response.statusCode ?? 0, body: await text(response) };
+  }
+
+  /** Its etcd keeps running. */
+  async restartServer(): Promise<void> {
+    await end(this.#programs.splice(0, 1), 'SIGTERM');
+    await this.#startServer();
+  }
+
+  async stop(signal: NodeJS.Signals): Promise<void> {
+    await end(this.#programs.splice(0), signal);
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop('SIGTERM');
+  }
+
+  async #startServer(): Promise<void> {
+    this.#spawn('TEST_ASSET_KUBE_APISERVER', {
+      'authorization-mode': 'RBAC',
+      'bind-address': '127.0.0.1',
+      'cert-dir': this.#folder,
+      'client-ca-file': this.#users.cert,
+      'disable-admission-plugins': 'ServiceAccount',
+      'etcd-servers': this.etcdUrl,
+      'secure-port': String(this.#port),
+      'service-account-issuer': `https://127.0.0.1:${this.#port}/`,
+      'service-account-key-file': join(this.#folder, 'sa.key'),
+      'service-account-signing-key-file': join(this.#folder, 'sa.key'),
+      'service-cluster-ip-range': '10.0.0.0/24',
+      ...this.#options.flags,
+    });
+    await until(async () => (await this.ask('GET', '/healthz')).status === 200);
+    await until(async () => (await this.ask('GET', '/api/v1/namespaces/default')).status === 200);
+  }
+
+  #spawn(variable: string, flags: Flags): void {
+    const { variables, cwd } = this.#options;
+    const words = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+    this.#programs.unshift(spawn(variables[variable] ?? '', words, { cwd, stdio: 'ignore' }));
+  }
+}
+
+async function end(programs: readonly ChildProcess[], signal: NodeJS.Signals): Promise<void> {
+  for (const program of programs) if (program.kill(signal)) await once(program, 'exit');
+}
+
+export async function until(isSo: () => Promise<boolean>): Promise<void> {
+  const attempt = async (): Promise<true | undefined> =>
+    (await isSo().catch(() => false)) || undefined;
+  await poll(attempt, { clock: systemClock, what: 'the API server', timeoutMs: 60_000 });
+}

@@ -1,0 +1,71 @@
+// Which starts of envtest can share an API server.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { recipeOf } from '../src/envtest/recipe.js';
+
+let port = 4_000;
+
+/** Of a start with a port, a directory and keys of its own. */
+function keyOf(more: readonly string[], { tokens = '', variables = {} } = {}): string | undefined {
+  const cwd = mkdtempSync(join(tmpdir(), 'corral-recipe-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  port += 1;
+  writeFileSync(join(cwd, 'key'), String(port));
+  writeFileSync(join(cwd, 'tokens'), tokens);
+  const words = [
+    `--cert-dir=${cwd}`,
+    `--secure-port=${port}`,
+    `--etcd-servers=http://127.0.0.1:1${port}`,
+    `--service-account-issuer=https://127.0.0.1:${port}/`,
+    `--service-account-key-file=${cwd}/key`,
+    `--client-ca-file=${cwd}/key`,
+    ...more,
+  ];
+  return recipeOf({ secret: '', program: 'kube-apiserver', words, cwd, variables })?.key;
+}
+
+it('ignores ports, directories, keys, and the order and form of flags', () => {
+  const key = keyOf(['--v=2', '--allow-privileged', '--insecure-port=0']);
+
+  expect(key).toBeDefined();
+  expect(keyOf(['--insecure-port', '0', '--allow-privileged', '-v', '2'])).toBe(key);
+});
+
+it("tells apart other flags, issuers and Kubernetes' variables", () => {
+  const keys = [
+    keyOf([]),
+    keyOf(['--feature-gates=A=true']),
+    keyOf(['--feature-gates=A=false']),
+    keyOf(['--service-account-issuer=https://a.test']),
+    keyOf(['--service-account-issuer=https://b.test']),
+    keyOf([], { variables: { KUBE_FEATURE_A: 'true' } }),
+  ];
+
+  expect(new Set(keys).size).toBe(keys.length);
+  expect(keys).not.toContain(undefined);
+});
+
+it('compares input files by content', () => {
+  const [a, again, b] = ['a', 'a', 'b'].map((tokens) =>
+    keyOf(['--token-auth-file=tokens'], { tokens }),
+  );
+
+  expect(again).toBe(a);
+  expect(b).not.toBe(a);
+});
+
+it.each([
+  '--audit-log-path=log',
+  '--requestheader-client-ca-file=key',
+  '--encryption-provider-config=key',
+  '--authorization-webhook-config-file=key',
+  '--authentication-config=key',
+  '--oidc-issuer-url=https://127.0.0.1:1',
+  '--insecure-port=8080',
+  '--token-auth-file=missing',
+  'stray',
+])('asks for a new server with %s', (word) => {
+  expect(keyOf([word])).toBeUndefined();
+});
