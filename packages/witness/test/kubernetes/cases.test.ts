@@ -10,7 +10,7 @@ function run(text: string): readonly KubernetesSeen[] {
   const lines = text.trim().split('\n');
   return lines.map((line, at) => {
     const [name = '', method = '', path = ''] = line.trim().split(' ');
-    const [program = '', agent = ''] = name.split('/');
+    const [program = '', agent = ''] = name.split(/\/(.*)/);
     const asked = readRequest(method, `/api/v1/namespaces/default/${path}`)!;
     const { verb, resource, subresource = '' } = asked;
     const [{ parts }, sort, keys] = [phraseOf(asked), sortOf(asked), keysOf(asked)];
@@ -70,6 +70,13 @@ describe('the operator', () => {
       {},
       ['a.test/manager'],
       [],
+    ],
+    [
+      "shares client-go's default user agent with the helpers of a test that has another one",
+      'a.test/kubernetes/$Format GET pods?watch=1\na.test/own POST pods',
+      {},
+      ['a.test/kubernetes/$Format'],
+      ['a.test/kubernetes/$Format'],
     ],
     [
       'shares its client with the test that writes by no other',
@@ -182,3 +189,24 @@ it.each([undefined, 'op/'])(
     );
   },
 );
+
+it("fails the operator's reads where senders are known, and its work in the clean-up last", () => {
+  const origins = [
+    { sender: 'operator' },
+    { sender: 'test' },
+    { sender: 'operator' },
+    { sender: 'operator', phase: 'clean-up' },
+  ] as const;
+  const seen = run(`
+    a.test/go GET pods?watch=1
+    a.test/go PUT pods/a
+    a.test/go GET pods/a
+    a.test/go PUT pods/b`).map((one, i) => ({ ...one, ...origins[i] }));
+
+  const { cases, similar, shared } = casesIn(seen);
+
+  expect(cases).toContain('get pod a#1=refused');
+  expect(cases.join()).not.toContain('update');
+  expect(similar).toContain('update pod b#1=conflict');
+  expect(shared).toEqual([]);
+});

@@ -1,0 +1,100 @@
+// When a request of the test is held, and for how long.
+import { ManualClock } from '@corral/kit/testing';
+import { expect, it } from 'vitest';
+import type { Failure } from '../../src/index.js';
+import { readRequest } from '../../src/kubernetes/names/requests.js';
+import type { Phase } from '../../src/kubernetes/names/seen.js';
+import type { Pause } from '../../src/kubernetes/run/pauses.js';
+import { KubernetesRun } from '../../src/kubernetes/run/run.js';
+import type { Question } from '../../src/kubernetes/run/run.js';
+
+const stepMs = 25;
+
+/** An operator that watches, in the process of its test. */
+async function begin(options: { pause?: Pause; failure?: Failure } = {}) {
+  const clock = new ManualClock();
+  const test: { phase: Phase; isSending: boolean } = { phase: 'body', isSending: false };
+  const look = () =>
+    Promise.resolve({
+      phase: test.phase,
+      stacks: test.isSending ? [['net/http.(*Client).do']] : [],
+    });
+  const run = new KubernetesRun(clock, { ...options, look });
+  const questionOf = (method: string, path: string): Question => ({
+    asked: readRequest(method, `/api/v1/namespaces/default/${path}`)!,
+    connection: { url: '', ports: { client: 0, ours: 0 }, onGone: () => undefined },
+    ...{ token: undefined, user: undefined, agent: 'go', isDirect: false, isConditional: false },
+    changeObject: () => Promise.resolve(),
+  });
+  /** Gives how long the request was held. */
+  const send = async (sender: 'test' | 'operator', method: string, path: string) => {
+    test.isSending = sender === 'test';
+    const question = questionOf(method, path);
+    const [from, state] = [clock.now(), { isAdmitted: false }];
+    void run.admit(question).then(() => (state.isAdmitted = true));
+    await clock.advance(0);
+    while (!state.isAdmitted) await clock.advance(stepMs);
+    const [entry] = run.ask(question);
+    if (entry?.sort === 'watch') entry.answer = 'watching';
+    else if (entry !== undefined) {
+      if (entry.sort === 'write' && entry.failure !== 'refused') run.written(entry, entry.keys);
+      run.givenUp(entry);
+    }
+    return { heldMs: clock.now() - from, entry, question };
+  };
+  const watch = await send('operator', 'GET', 'pods?watch=1');
+  return { run, test, send, watch };
+}
+
+it("holds the first write of the clean-up until the operator is quiet, and never fails the test's requests", async () => {
+  const { test, send } = await begin({
+    failure: { name: 'update pod a', count: 1, kind: 'refused' },
+  });
+
+  const own = await send('test', 'PUT', 'pods/a');
+  const hit = await send('operator', 'PUT', 'pods/a');
+  test.phase = 'clean-up';
+  const held = [await send('test', 'DELETE', 'pods/a'), await send('test', 'DELETE', 'pods/b')];
+
+  expect([own.entry?.failure, hit.entry?.failure]).toEqual([undefined, 'refused']);
+  expect([own, ...held].map(({ heldMs }) => heldMs)).toEqual([0, 300, 0]);
+});
+
+it('does not wait for an operator that the test has stopped', async () => {
+  const { run, test, send, watch } = await begin();
+
+  run.givenUp(watch.entry!);
+  test.phase = 'clean-up';
+
+  expect((await send('test', 'DELETE', 'pods/a')).heldMs).toBe(0);
+});
+
+it('waits longer for a watch that the fault has ended, but not forever', async () => {
+  const failure = {
+    name: 'watch pods in default: added a',
+    count: 1,
+    kind: 'watch-ended',
+  } as const;
+  const { run, test, send, watch } = await begin({ failure });
+
+  run.tell(watch.question, { type: 'ADDED', name: 'a', bytes: Buffer.alloc(0) });
+  run.givenUp(watch.entry!);
+  test.phase = 'clean-up';
+
+  expect((await send('test', 'DELETE', 'pods/a')).heldMs).toBe(6_300);
+});
+
+it("pauses once, at the first read after the test's last step and after the fault", async () => {
+  const failure = { name: 'update pod b', count: 1, kind: 'refused' } as const;
+  const { send } = await begin({ failure, pause: { afterWrites: 2, quietMs: 1_000 } });
+  const read = async (): Promise<number> => (await send('test', 'GET', 'pods/a')).heldMs;
+
+  await send('test', 'PUT', 'pods/a');
+  const held = [await read()];
+  await send('test', 'PUT', 'pods/a');
+  held.push(await read());
+  await send('operator', 'PUT', 'pods/b');
+  held.push(await read(), await read());
+
+  expect(held).toEqual([0, 0, 1_000, 0]);
+});

@@ -1,0 +1,77 @@
+// Who sent a request, by the stacks of the test while the request is held.
+import { expect, it } from 'vitest';
+import { readRequest } from '../../src/kubernetes/names/requests.js';
+import { Senders } from '../../src/kubernetes/run/senders.js';
+
+const pod = (method: string) => readRequest(method, '/api/v1/namespaces/default/pods/a')!;
+
+/** A goroutine that waits for a response in this method of a client. */
+function waitingIn(method: string): readonly string[] {
+  return [
+    'net/http.(*Client).do',
+    'k8s.io/client-go/rest.(*Request).request',
+    'k8s.io/client-go/rest.(*Request).Do',
+    method,
+    'example.com/operator.init.func1',
+  ];
+}
+
+const typed = (name: string): readonly string[] =>
+  waitingIn(`sigs.k8s.io/controller-runtime/pkg/client.(*typedClient).${name}`);
+
+/** Each look shows the next of these stacks, and the last one from then on. */
+function sendersWith(...stacks: readonly (readonly string[])[]) {
+  const looks = { count: 0 };
+  const senders = new Senders(() => {
+    const stack = stacks[Math.min(looks.count, stacks.length - 1)] ?? [];
+    looks.count += 1;
+    return Promise.resolve({ phase: 'body', stacks: [stack] });
+  });
+  return { senders, looks };
+}
+
+it.each([
+  ['waits for an update', 'PUT', typed('Update'), 'test'],
+  ['waits for a status update', 'PUT', typed('UpdateSubResource'), 'test'],
+  [
+    'applies by a clientset',
+    'PATCH',
+    waitingIn('k8s.io/client-go/gentype.(*alsoApplier[...]).Apply'),
+    'test',
+  ],
+  ['waits in a method of its own', 'PUT', waitingIn('example.com/operator.send'), 'test'],
+  ['waits in plain HTTP', 'PUT', ['net/http.(*Client).do', 'example.com/operator.send'], 'test'],
+  ['sleeps', 'PUT', ['time.Sleep'], 'operator'],
+  ['polls', 'PUT', typed('Get'), 'operator'],
+  [
+    'asks discovery',
+    'GET',
+    waitingIn('k8s.io/client-go/discovery.(*DiscoveryClient).downloadAPIs'),
+    'operator',
+  ],
+])('the test %s: %s', async (_, method, stack, sender) => {
+  expect(await sendersWith(stack).senders.originOf(pod(method))).toEqual({ sender, phase: 'body' });
+});
+
+it('knows nothing where the process does not answer', async () => {
+  expect(await new Senders(() => Promise.resolve(undefined)).originOf(pod('PUT'))).toEqual({});
+});
+
+it('looks again where the test may be waiting for its own last request', async () => {
+  const { senders } = sendersWith(typed('Update'), typed('Update'), ['time.Sleep']);
+
+  const origins = [await senders.originOf(pod('PUT')), await senders.originOf(pod('PUT'))];
+
+  expect(origins.map(({ sender }) => sender)).toEqual(['test', 'operator']);
+});
+
+it('stops looking at the polling of a test, unless the operator reads the same', async () => {
+  const looksFor = async (...stacks: readonly (readonly string[])[]): Promise<number> => {
+    const { senders, looks } = sendersWith(...stacks);
+    for (let i = 0; i < 50; i += 1) await senders.originOf(pod('GET'));
+    return looks.count;
+  };
+
+  expect(await looksFor(typed('Get'))).toBeLessThan(10);
+  expect(await looksFor(['time.Sleep'], typed('Get'))).toBeGreaterThanOrEqual(50);
+});
