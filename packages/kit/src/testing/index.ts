@@ -4,6 +4,8 @@ export type { Answer } from './ask.js';
 export { browserOptions, hasBrowserFor } from './browser.js';
 export { freePort, freePorts, ownNumber, refusingUrl } from './free-port.js';
 export { ManualClock } from './manual-clock.js';
+export { ginkgoHere, newerGoFor } from './newer-go.js';
+export type { Ginkgo } from './newer-go.js';
 export { tellNotTested } from './not-tested.js';
 export { newestEtcd, realEtcds } from './real-etcds.js';
 export type { RealEtcd } from './real-etcds.js';

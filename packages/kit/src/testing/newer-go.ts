@@ -1,0 +1,51 @@
+// The Go and Ginkgo 2 that tools/newer-go.sh has unpacked into the directory that CORRAL_TEST_GO names.
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { delimiter, join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { tellNotTested } from './not-tested.js';
+
+type Variables = Readonly<Record<string, string | undefined>>;
+
+export type Ginkgo = {
+  /** With these variables, `go` finds Ginkgo and Gomega without a go.mod or a network. */
+  readonly env: Variables;
+  /** Runs `go test -c` in `directory`, and returns the path of the binary, which is `suite.test` there. */
+  build(directory: string, flags?: readonly string[]): Promise<string>;
+};
+
+/** The variables that select this Go. Undefined where it is missing, with a note that `subject` is not tested. */
+export function newerGoFor(subject: string): Variables | undefined {
+  const root = process.env['CORRAL_TEST_GO'] ?? '';
+  if (root === '' || !existsSync(join(root, 'usr/bin/go'))) {
+    tellNotTested(
+      `${subject} is not tested: run tools/newer-go.sh DIRECTORY, and set CORRAL_TEST_GO to that directory`,
+    );
+    return undefined;
+  }
+  return {
+    PATH: [resolve(root, 'usr/bin'), process.env['PATH']].join(delimiter),
+    GOROOT: undefined,
+    GOFLAGS: '',
+    CGO_ENABLED: '0',
+  };
+}
+
+/** Undefined where it is missing, with a note that says so. */
+export function ginkgoHere(): Ginkgo | undefined {
+  const go = newerGoFor('Ginkgo');
+  if (go === undefined) return undefined;
+  const libraries = resolve(process.env['CORRAL_TEST_GO'] ?? '', 'usr/share/gocode');
+  const env = { ...go, GO111MODULE: 'off', GOPATH: libraries };
+  return {
+    env,
+    async build(directory, flags = []) {
+      const binary = resolve(directory, 'suite.test');
+      await promisify(execFile)('go', ['test', '-c', '-vet=off', '-o', binary, ...flags], {
+        cwd: directory,
+        env: { ...process.env, ...env },
+      });
+      return binary;
+    },
+  };
+}

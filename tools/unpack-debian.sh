@@ -1,0 +1,34 @@
+#!/usr/bin/env bash
+# Unpacks packages of another Debian release below DIRECTORY. It installs nothing, needs no root, and leaves the
+# machine's own package lists alone. Of the packages and their dependencies it takes those whose names match PATTERN.
+#
+#   tools/unpack-debian.sh DIRECTORY SUITE PATTERN PACKAGE...
+set -euo pipefail
+if [ $# -lt 4 ] || [ "${1#-}" != "$1" ]; then
+  sed -n '2,/^set/{/^set/d;s/^# \{0,1\}//;p}' "$0"
+  exit 2
+fi
+mkdir -p "$1"
+directory=$(cd "$1" && pwd)
+suite=$2 pattern=$3
+shift 3
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | grep '/debian/$' | head -n 1 || true)
+keys=/usr/share/keyrings/debian-archive-keyring.gpg
+echo "deb [signed-by=$keys] ${mirror:-http://deb.debian.org/debian/} $suite main" >"$work/sources.list"
+mkdir -p "$work/lists/partial" "$work/cache/archives/partial" "$work/packages"
+# What this machine has installed satisfies no dependency.
+touch "$work/status"
+# As root, apt fetches as a user of its own.
+chmod -R a+rX "$work"
+options=(-qq -o "Dir::Etc::sourcelist=$work/sources.list" -o Dir::Etc::sourceparts=- -o "Dir::State::status=$work/status"
+  -o "Dir::State::lists=$work/lists" -o "Dir::Cache=$work/cache" -o APT::Sandbox::User=)
+
+apt-get "${options[@]}" update
+names=$(apt-get "${options[@]}" --simulate --no-install-recommends install "$@" |
+  awk '$1 == "Inst" { print $2 }' | grep -Ex "$pattern")
+# shellcheck disable=SC2086
+(cd "$work/packages" && apt-get "${options[@]}" download $names)
+for package in "$work"/packages/*.deb; do dpkg -x "$package" "$directory"; done
