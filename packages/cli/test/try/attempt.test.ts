@@ -19,6 +19,27 @@ it('ends with the command, and not with what that has left behind', async () => 
   expect([code, isHung]).toEqual([3, false]);
 });
 
+it('lets an inspector know the process and take its own lines out of stdout', async () => {
+  const events: unknown[] = [];
+  const script = 'echo $$; echo probe; echo probe >&2';
+
+  const { output } = await runCommandUnderTest(['sh', '-c', script], {
+    cwd: '.',
+    env: process.env,
+    inspector: {
+      attach: (pid) => void events.push(String(pid)),
+      detach: () => void events.push('detached'),
+      keeps: (line) => line !== 'probe',
+      look: () => Promise.resolve(undefined),
+    },
+    limitMs: 60_000,
+    signal: new AbortController().signal,
+  });
+
+  expect(events).toEqual([expect.any(String), 'detached']);
+  expect(output.map(({ text }) => text).sort()).toEqual([events[0], 'probe']);
+});
+
 it.each([
   ['before it begins', true],
   ['while it runs, though it does not listen', false],

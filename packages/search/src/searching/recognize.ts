@@ -1,5 +1,6 @@
 // Which runner a command is.
 import { cargoRunner } from '../runners/cargo/runner.js';
+import { ginkgoRunner } from '../runners/ginkgo/runner.js';
 import { goRunner } from '../runners/go/runner.js';
 import { behindPackageScript } from '../runners/javascript/package-scripts.js';
 import { javascriptRunners } from '../runners/javascript/runners.js';
@@ -7,7 +8,14 @@ import { mavenRunner } from '../runners/maven/runner.js';
 import { pythonRunners } from '../runners/python/runners.js';
 import type { Runner, Workbench } from '../runners/runner.js';
 
-const direct = [goRunner, ...pythonRunners, ...javascriptRunners, cargoRunner, mavenRunner];
+const direct = [
+  goRunner,
+  ginkgoRunner,
+  ...pythonRunners,
+  ...javascriptRunners,
+  cargoRunner,
+  mavenRunner,
+];
 const runners: readonly Runner[] = [...direct, behindPackageScript(direct)];
 
 export function runnerOf(

@@ -1,7 +1,7 @@
 // Which test of a binary may call RunSpecs, as far as its files tell.
-import { createReadStream, readFileSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { createReadStream } from 'node:fs';
 import type { TestBinary } from '../go/build.js';
+import { testSourcesIn } from './packages.js';
 
 /** Go keeps the names of functions for stack traces, also in a stripped binary. Ginkgo 1 has no `/v2`. */
 const runSpecs = Buffer.from('github.com/onsi/ginkgo/v2.RunSpecs');
@@ -23,7 +23,7 @@ export async function candidatesOf(binary: TestBinary): Promise<Candidates> {
   return { names: tests.toSorted((a, b) => rank(a) - rank(b)), isFromSource: false };
 }
 
-async function hasGinkgo(path: string): Promise<boolean> {
+export async function hasGinkgo(path: string): Promise<boolean> {
   let tail: Buffer = Buffer.alloc(0);
   for await (const chunk of createReadStream(path, { highWaterMark: 1 << 20 })) {
     const bytes = Buffer.concat([tail, chunk as Buffer]);
@@ -34,9 +34,8 @@ async function hasGinkgo(path: string): Promise<boolean> {
 }
 
 function callersIn(directory: string): string[] {
-  return readdirSync(directory)
-    .filter((file) => /^[^._].*_test\.go$/.test(file))
-    .flatMap((file) => readFileSync(join(directory, file), 'utf8').split(/^func /m))
+  return testSourcesIn(directory)
+    .flatMap((source) => source.split(/^func /m))
     .filter((body) => /\bRunSpecs\w*\(/.test(body.replace(/^\s*\/\/.*/gm, '')))
     .map((body) => body.slice(0, body.indexOf('(')));
 }

@@ -82,7 +82,8 @@ export class ProgressInspector implements Inspector {
   }
 
   #takes(report: string[], line: string): boolean {
-    if (line === delimiter) {
+    // GinkgoWriter writes the indentation of a log line on its own, which may land before ours.
+    if (line === delimiter || line === `  ${delimiter}`) {
       this.#finish(this.#activityIn(parseProgress(report)));
       return true;
     }
@@ -143,7 +144,7 @@ export class ProgressInspector implements Inspector {
     const { nodeType, spec } = progress;
     if (nodeType !== undefined) {
       const position =
-        spec === undefined || this.#specs.length === 1
+        spec === undefined || this.#specs.length <= 1
           ? alone
           : {
               isFirst: isShown(this.#specs[0], spec),

@@ -30,7 +30,9 @@ export async function testsOfAll(
 ): Promise<Test[]> {
   const tests: Test[] = [];
   for (const binary of binaries) {
-    tests.push(...(await testsOf(binary, binaries.length > 1 ? `${binary.name}: ` : '', bench)));
+    tests.push(
+      ...(await testsOf(binary, binaries.length > 1 ? `${binary.name || '.'}: ` : '', bench)),
+    );
   }
   return tests;
 }

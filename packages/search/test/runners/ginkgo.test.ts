@@ -1,0 +1,282 @@
+// The adapter for Ginkgo 2, on command lines and on text in the form that Ginkgo prints.
+import { ManualClock } from '@corral/kit/testing';
+import { describe, expect, it } from 'vitest';
+import { parseCommand } from '../../src/runners/ginkgo/command.js';
+import { printedFailure } from '../../src/runners/ginkgo/failure.js';
+import { parseSuiteFlags } from '../../src/runners/ginkgo/flags.js';
+import { ProgressInspector } from '../../src/runners/ginkgo/inspector.js';
+import { unitsOf } from '../../src/runners/ginkgo/ordered.js';
+import { ginkgoRunner } from '../../src/runners/ginkgo/runner.js';
+import { keyOf, textOf } from '../../src/runners/ginkgo/specs.js';
+import type { Spec } from '../../src/runners/ginkgo/specs.js';
+import { CannotList } from '../../src/runners/runner.js';
+import { runnerOf } from '../../src/searching/recognize.js';
+import { workbenchIn } from './workbench.js';
+
+describe('the ginkgo command', () => {
+  it.each([
+    ['ginkgo', 'ginkgo'],
+    ['./bin/ginkgo-v2.28.1 run -r', 'ginkgo'],
+    ['go run -mod=mod github.com/onsi/ginkgo/v2/ginkgo@v2.28.1 ./...', 'ginkgo'],
+    ['go run ./vendor/github.com/onsi/ginkgo/v2/ginkgo', 'ginkgo'],
+    ['go tool ginkgo -r', 'ginkgo'],
+    ['ginkgo watch', undefined],
+    ['go run github.com/onsi/ginkgo/ginkgo', undefined],
+    ['go run . ginkgo', undefined],
+  ])('%s is run by %s', (command, name) => {
+    expect(runnerOf(command.split(' '), { cwd: '/', env: {} })?.name).toBe(name);
+  });
+
+  it('sorts its flags into those of the build and those of the suites', () => {
+    const command =
+      'go tool ginkgo -r --procs 4 -race --tags e2e --focus=a --junit-report r.xml --skip-package x,y ./a -- -b c';
+
+    expect(parseCommand(command.split(' '))).toEqual({
+      go: 'go',
+      targets: ['./a'],
+      isRecursive: true,
+      skippedPackages: ['x', 'y'],
+      buildFlags: ['-race=true', '-tags=e2e'],
+      suiteArgs: ['-ginkgo.focus=a', '-b', 'c'],
+    });
+  });
+
+  it.each([
+    [
+      'ginkgo --after-run-hook=x',
+      "ginkgo's flag --after-run-hook cannot be applied to a run of one spec",
+    ],
+    ['ginkgo --focus', "ginkgo's flag --focus needs a value"],
+    ['ginkgo . -v', 'ginkgo takes -v only before the packages'],
+    ['ginkgo ./missing/...', './missing/... is neither a directory nor a test binary'],
+    ['ginkgo -r', './old uses Ginkgo 1'],
+  ])('%s cannot be listed', async (command, reason) => {
+    const bench = workbenchIn({ 'old/a_test.go': 'import . "github.com/onsi/ginkgo"' });
+
+    await expect(ginkgoRunner.list(command.split(' '), bench)).rejects.toEqual(
+      new CannotList(reason),
+    );
+  });
+});
+
+describe("a binary's flags", () => {
+  it('lose retries, verbosity and report files', () => {
+    const args =
+      '-ginkgo.focus a --ginkgo.seed=7 -ginkgo.flake-attempts 3 -ginkgo.succinct -ginkgo.junit-report r -ginkgo.skip b -own';
+
+    expect(parseSuiteFlags(args.split(' '))).toEqual({
+      focus: ['-ginkgo.focus=a'],
+      seed: '7',
+      kept: ['-ginkgo.skip', 'b', '-own'],
+    });
+  });
+
+  it('must run specs', () => {
+    expect(() => parseSuiteFlags(['-ginkgo.dry-run'])).toThrow(CannotList);
+  });
+});
+
+describe('Ordered containers', () => {
+  const specsOf = (names: string): Spec[] =>
+    names.split(' ').map((name) => {
+      const path = name.split('/').map((text) => ({ text, file: 'a_test.go', line: 1 }));
+      return { path, key: keyOf(path), text: textOf(path), state: 'passed' };
+    });
+
+  it('are not confused with a container that one shuffle leaves in order', async () => {
+    const shuffles = ['b/1 b/2 a/1 a/2', 'b/2 a/1 a/2 b/1'];
+
+    const units = await unitsOf(specsOf('a/1 a/2 b/1 b/2'), (seed) =>
+      Promise.resolve(specsOf(shuffles[seed - 1] ?? 'a/1 a/2 b/1 b/2')),
+    );
+
+    expect(units.map(({ path }) => textOf(path))).toEqual(['a', 'b 1', 'b 2']);
+  });
+});
+
+describe('the inspector', () => {
+  const delimiter = `  ${'-'.repeat(30)}`;
+  const goroutine = (id: number, ...calls: string[]): string[] => [
+    `      goroutine ${id} [select]`,
+    ...calls.flatMap((call) => {
+      const [name, file = 'lib.go'] = call.split(' @');
+      return [`        ${name}`, `          /src/${file}:7`];
+    }),
+  ];
+  const report = (nodeType: string, ...others: string[]): string[] => [
+    delimiter,
+    "  You've requested a progress report:",
+    '    cart adds (Spec Runtime: 1s)',
+    '      /src/a_test.go:3',
+    `      In [${nodeType}] (Node Runtime: 1s)`,
+    '        /src/a_test.go:3',
+    '      Spec Goroutine',
+    ...goroutine(9, 'net/http.(*Client).Do(0xc0, {0x1, 0x2})'),
+    '      > shop.init.func1(...)',
+    '          /src/a_test.go:4',
+    '            | // see b.go:1',
+    '            > get(a.go:2)',
+    '        ginkgo.(*Suite).runNode in goroutine 6',
+    '          /src/suite.go:1',
+    '      Goroutines of Interest',
+    ...others,
+    delimiter,
+  ];
+
+  function started() {
+    const clock = new ManualClock();
+    const signals: number[] = [];
+    const inspector = new ProgressInspector([], { clock, signal: (pid) => signals.push(pid) });
+    const print = (lines: string[]): string[] => lines.filter((line) => inspector.keeps(line));
+    inspector.attach(42);
+    return { clock, signals, inspector, print };
+  }
+
+  function running(): ReturnType<typeof started> {
+    const run = started();
+    run.print(['Running Suite: Shop - /src']);
+    return run;
+  }
+
+  it("has the stacks of the test's goroutines, without those of controllers and servers", async () => {
+    const { inspector, print } = running();
+    const own = 'shop.init.func2() @a_test.go';
+    const activity = inspector.look();
+
+    print(
+      report(
+        'It',
+        ...goroutine(10, 'shop.get()', own, 'shop.init in goroutine 5'),
+        ...goroutine(11, own, 'errgroup.(*Group).Go.func1()', 'errgroup.Go in goroutine 9'),
+        ...goroutine(
+          12,
+          'sigs.k8s.io/controller-runtime/pkg/manager.(*controllerManager).Start()',
+          own,
+        ),
+        ...goroutine(13, 'k8s.io/apimachinery/pkg/util/wait.BackoffUntil()', own),
+        ...goroutine(14, own, 'net/http.(*conn).serve()', 'net/http.Serve in goroutine 9'),
+        ...goroutine(15, 'shop.Run()', 'shop.init in goroutine 9 @a_test.go'),
+        ...goroutine(16, own, 'shop.evict()', 'shop.Reconcile in goroutine 70'),
+      ),
+    );
+
+    expect(await activity).toEqual({
+      phase: 'body',
+      stacks: [
+        ['net/http.(*Client).Do', 'shop.init.func1'],
+        ['shop.get', 'shop.init.func2'],
+        ['shop.init.func2', 'errgroup.(*Group).Go.func1'],
+      ],
+    });
+  });
+
+  it('keeps the log lines within a report, and a report that it has not asked for', () => {
+    const { inspector, print } = running();
+    const logged = ['  12:00 INFO reconciled', '  \t/src/operator.go:9', 'level=info'];
+
+    expect(print(report('It'))).toEqual(report('It'));
+    void inspector.look();
+    expect(print([...report('It', ...logged), '    later'])).toEqual([...logged, '    later']);
+  });
+
+  it('answers the calls during a probe with the next one', async () => {
+    const { inspector, print, signals } = running();
+
+    const looks = [inspector.look(), inspector.look(), inspector.look()];
+    expect(signals).toEqual([42]);
+    print([...report('BeforeEach'), ...report('DeferCleanup (Each)')]);
+
+    const phases = (await Promise.all(looks)).map((one) => one?.phase);
+    expect(phases).toEqual(['set-up', 'clean-up', 'clean-up']);
+    expect(signals).toEqual([42, 42]);
+  });
+
+  it('has no stacks and the last phase between nodes', async () => {
+    const { inspector, print } = running();
+    const looks = [inspector.look(), inspector.look()];
+
+    print([...report('It'), "  You've requested a progress report:", delimiter]);
+
+    expect(await looks[1]).toEqual({ phase: 'body', stacks: [] });
+  });
+
+  it('ends a report whose delimiter Ginkgo has merged with that of a spec', async () => {
+    const { inspector, print } = running();
+    const activity = inspector.look();
+    const after = [delimiter.trim(), '[AfterSuite]', '    later'];
+
+    expect(print([...report('It').slice(0, -1), ...after])).toEqual(after);
+    expect((await activity)?.stacks).toEqual([]);
+  });
+
+  it('does not answer a call with the late report of an earlier one', async () => {
+    const { clock, inspector, print } = running();
+    const first = inspector.look();
+    await clock.advance(1_000);
+    expect(await first).toBeUndefined();
+
+    const second = inspector.look();
+    expect(print([...report('BeforeEach'), ...report('It')])).toEqual([]);
+
+    expect((await second)?.phase).toBe('body');
+  });
+
+  it('stops waiting after three probes without a report', async () => {
+    const { clock, inspector } = running();
+    for (let i = 0; i < 3; i += 1) {
+      void inspector.look();
+      await clock.advance(1_000);
+    }
+
+    expect(await inspector.look()).toBeUndefined();
+  });
+
+  it('sends no signal before the suite, after it, or after the exit', async () => {
+    const [early, ended, exited] = [started(), running(), running()];
+    ended.print(['Ran 1 of 2 Specs in 0.1 seconds']);
+    const pending = [exited.inspector.look(), exited.inspector.look()];
+    exited.inspector.detach();
+    exited.print(report('It'));
+
+    const looks = [...pending, ...[early, ended, exited].map(({ inspector }) => inspector.look())];
+
+    expect((await Promise.all(looks)).filter((one) => one !== undefined)).toEqual([]);
+    expect([early.signals, ended.signals, exited.signals]).toEqual([[], [], [42]]);
+  });
+});
+
+describe('a run without a report', () => {
+  const source = { directory: '/src', cwd: '/src' };
+
+  it('has the place of a failure whose message was never printed', () => {
+    const lines = ['  [FAILED] in [BeforeEach] - /src/a_test.go:9 @ 01/02/26 10:00:00.1'];
+
+    expect(printedFailure(lines, source)).toMatchObject({
+      kind: 'assertion',
+      file: 'a_test.go',
+      line: 9,
+      phase: 'set-up',
+    });
+  });
+
+  it('has the assertion of a goroutine, and the errors logged before it', () => {
+    const lines = [
+      '  10:00\tERROR\tlisten tcp :8080: bind: address already in use',
+      'panic: Your Test Panicked',
+      '\tExpect(manager.Start(ctx)).To(Succeed())',
+      '\t/src/a_test.go:12',
+      'goroutine 7 [running]:',
+      'shop.init.func1()',
+      '\t/src/a_test.go:12 +0x63',
+    ];
+
+    expect(printedFailure(lines, source)).toEqual({
+      kind: 'crash',
+      message: expect.stringMatching(
+        /GinkgoRecover.*\nExpect\(manager.*\nlogged before: .*already in use$/,
+      ),
+      file: 'a_test.go',
+      line: 12,
+    });
+  });
+});
