@@ -1,17 +1,15 @@
 // In a search, envtest gets API servers that outlive a run, and each run's changes of objects are recorded.
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
-import { createServer, request } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { json } from 'node:stream/consumers';
 import { Cluster, findInstallation } from '@corral/cluster';
-import { issueCertificates } from '@corral/kit';
 import { Testbed } from '@corral/kubernetes';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Environment, crds, until } from '../kubernetes/environment.js';
 import type { Flags } from '../kubernetes/environment.js';
+import { convertedCrd, crdOf, denyingWebhook } from '../kubernetes/extensions.js';
 import { programsHere } from '../kubernetes/programs-here.js';
 
 const programs = programsHere({ hasControllers: false });
@@ -33,7 +31,10 @@ describe.runIf(programs !== undefined)('in a search', () => {
       central: 1,
       workers: 0,
     } as const;
-    cluster = await Cluster.up({ home: join(folder, 'home'), spec: { ...spec, cloudConfigs: {} } });
+    cluster = await Cluster.up({
+      home: join(folder, 'home'),
+      spec: { ...spec, cloudConfigs: {}, ignoreUnknown: false },
+    });
     const members = await cluster.endpoints();
     testbed = await Testbed.start({
       programs: programs!,
@@ -104,7 +105,8 @@ describe.runIf(programs !== undefined)('in a search', () => {
       const binding = named('cooks', { roleRef, subjects: [{ kind: 'Group', name: 'cooks' }] });
       await one.ask('POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', binding);
       const webhooks = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
-      await one.ask('POST', webhooks, await denyingWebhook());
+      await using webhook = await denyingWebhook();
+      await one.ask('POST', webhooks, webhook.configuration);
       await until(async () =>
         (await one.ask('POST', `${maps}?dryRun=All`, named('b'), ann)).body.includes(
           'denied the request',
@@ -145,6 +147,27 @@ describe.runIf(programs !== undefined)('in a search', () => {
     expect(uids[1]).toBe(uids[0]);
     expect(uids[2]).not.toBe(uids[0]);
     expect(runs.map(({ told }) => told)).toEqual(Array(3).fill(['created Cake a']));
+  });
+
+  it('the conversion webhook of a CRD that stays is that of the run', async () => {
+    const test = (note: string) => async (): Promise<void> => {
+      await using one = await start();
+      await using webhook = await convertedCrd('Bun', note);
+      await one.install(webhook.crd);
+      const bun = named(note, { apiVersion: 'shop.test/v1', kind: 'Bun' });
+      expect((await one.ask('POST', '/apis/shop.test/v1/buns', bun)).status).toBe(201);
+      let items: unknown[] = [];
+      await until(async () => {
+        ({ items } = JSON.parse(
+          (await one.ask('GET', '/apis/shop.test/v2/buns?resourceVersion=0')).body,
+        ) as { items: unknown[] });
+        return items.length > 0;
+      });
+      expect(items).toMatchObject([{ metadata: { name: note }, note }]);
+    };
+
+    await run(test('first'));
+    await run(test('second'));
   });
 
   it('two environments at once get two servers, and other flags another', async () => {
@@ -288,48 +311,4 @@ function serversRunning(): readonly string[] {
       return false;
     }
   });
-}
-
-function crdOf(
-  kind: string,
-  group = 'shop.test',
-): { metadata: { name: string }; spec: object } & Record<string, unknown> {
-  const plural = `${kind.toLowerCase()}s`;
-  const schema = { openAPIV3Schema: { type: 'object' } };
-  const versions = [{ name: 'v1', served: true, storage: true, schema }];
-  return {
-    metadata: { name: `${plural}.${group}` },
-    spec: { group, scope: 'Cluster', names: { kind, plural }, versions },
-  };
-}
-
-/** Its configuration. It denies all config maps until the test ends. */
-async function denyingWebhook(): Promise<object> {
-  const { authority, server } = issueCertificates({
-    authorityName: 'webhook',
-    hosts: ['127.0.0.1'],
-    now: Date.now(),
-  });
-  const listener = createServer(server, (asked, response) => {
-    void json(asked).then((body) => {
-      const review = body as { request: { uid: string } };
-      response.setHeader('content-type', 'application/json');
-      response.end(
-        JSON.stringify({ ...review, response: { uid: review.request.uid, allowed: false } }),
-      );
-    });
-  });
-  await once(listener.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => listener.close().closeAllConnections());
-  const url = `https://127.0.0.1:${(listener.address() as AddressInfo).port}`;
-  const webhook = {
-    name: 'deny.shop.test',
-    clientConfig: { url, caBundle: btoa(authority) },
-    rules: [
-      { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] },
-    ],
-    sideEffects: 'None',
-    admissionReviewVersions: ['v1'],
-  };
-  return named('deny', { webhooks: [webhook] });
 }

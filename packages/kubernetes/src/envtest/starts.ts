@@ -122,6 +122,8 @@ export class Starts {
     const recipe = run?.keepsServers === true ? recipeOf(question) : undefined;
     etcd.kept ??= recipe ? pool.lease(recipe, question.cwd, gone) : Promise.resolve(undefined);
     const kept = await etcd.kept;
+    // The next API server on this etcd decides anew.
+    if (gone.aborted && kept === undefined) delete etcd.kept;
     gone.throwIfAborted();
     if (run !== undefined && kept !== undefined) run.hasReusedServer = true;
     const prefix = kept?.prefix ?? etcd.prefix;

@@ -1,4 +1,5 @@
 // The API servers that outlive a run. Each is leased to one start at a time, and reset in between.
+import { once } from 'node:events';
 import type { ChangeLog } from '../changes/change-log.js';
 import { KeptServer } from './kept-server.js';
 import type { KeptOptions, Recipe } from './kept-server.js';
@@ -10,7 +11,7 @@ export class Pool {
   readonly #options: KeptOptions & { readonly log: ChangeLog };
   /** In the order of their first starts, so that a suite with several gets the same ones in each run. */
   readonly #servers = new Set<KeptServer>();
-  /** The longest idle first. Each with its reset, which never rejects. */
+  /** The longest idle first. Each with its boot or reset, which never rejects. */
   readonly #idle = new Map<KeptServer, Promise<void>>();
   readonly #stopping = new Set<Promise<unknown>>();
   /** Keys of recipes with which no server came up. */
@@ -27,17 +28,23 @@ export class Pool {
    * aborted. Never rejects.
    */
   async lease(recipe: Recipe, cwd: string, gone: AbortSignal): Promise<KeptServer | undefined> {
-    while (!this.#isClosed && !this.#unfit.has(recipe.key) && !gone.aborted) {
+    const isGone = (): boolean => gone.aborted;
+    while (!this.#isClosed && !this.#unfit.has(recipe.key) && !isGone()) {
       const fitting = [...this.#servers].filter(
         (one) => this.#idle.has(one) && one.key === recipe.key,
       );
       const idle = fitting.find((one) => one.cwd === cwd) ?? fitting[0];
       const server = idle ?? new KeptServer(this.#options, recipe, this.#count++);
-      const reset = this.#idle.get(server);
+      const ready = this.#idle.get(server) ?? server.boot();
       this.#idle.delete(server);
       this.#servers.add(server);
       try {
-        await (reset ?? server.boot());
+        await Promise.race([ready, once(gone, 'abort')]);
+        if (isGone()) {
+          // envtest tries again after its timeout, and a second boot would only slow this one down.
+          this.#makeIdle(server, ready);
+          return undefined;
+        }
         await server.prepareFor(cwd);
         return server;
       } catch {
@@ -50,18 +57,24 @@ export class Pool {
 
   release(server: KeptServer): void {
     if (this.#isClosed) return;
-    const reset = this.#options.log.exclude(server.prefix).then(() => server.cleanUp());
-    this.#idle.set(
+    this.#makeIdle(
       server,
-      reset.catch(() => this.#stop(server)),
+      this.#options.log.exclude(server.prefix).then(() => server.cleanUp()),
     );
-    for (const oldest of [...this.#idle.keys()].slice(0, -idleMax)) this.#stop(oldest);
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const server of this.#servers) this.#stop(server);
     await Promise.all(this.#stopping);
+  }
+
+  #makeIdle(server: KeptServer, ready: Promise<void>): void {
+    this.#idle.set(
+      server,
+      ready.catch(() => this.#stop(server)),
+    );
+    for (const oldest of [...this.#idle.keys()].slice(0, -idleMax)) this.#stop(oldest);
   }
 
   #stop(server: KeptServer): void {

@@ -1,0 +1,83 @@
+// CRDs and webhooks, as the suite of an operator has them.
+import { once } from 'node:events';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
+import { issueCertificates } from '@corral/kit';
+
+type Crd = { readonly metadata: { readonly name: string }; readonly spec: object };
+type Review = { uid: string; desiredAPIVersion: string; objects: object[] };
+
+const schema = {
+  openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
+};
+const v1 = { name: 'v1', served: true, storage: true, schema };
+
+export function crdOf(kind: string, group = 'shop.test'): Crd {
+  const plural = `${kind.toLowerCase()}s`;
+  return {
+    metadata: { name: `${plural}.${group}` },
+    spec: { group, scope: 'Cluster', names: { kind, plural }, versions: [v1] },
+  };
+}
+
+/** With a version v2, and a webhook that adds `note` to what it converts. */
+export async function convertedCrd(
+  kind: string,
+  note: string,
+): Promise<AsyncDisposable & { crd: Crd }> {
+  const { clientConfig, ...server } = await serve(({ objects, desiredAPIVersion: apiVersion }) => ({
+    result: { status: 'Success' },
+    convertedObjects: objects.map((object) => ({ ...object, apiVersion, note })),
+  }));
+  const { metadata, spec } = crdOf(kind);
+  const versions = [v1, { ...v1, name: 'v2', storage: false }];
+  const conversion = {
+    strategy: 'Webhook',
+    webhook: { clientConfig, conversionReviewVersions: ['v1'] },
+  };
+  return { ...server, crd: { metadata, spec: { ...spec, versions, conversion } } };
+}
+
+/** It denies all config maps. */
+export async function denyingWebhook(): Promise<AsyncDisposable & { configuration: object }> {
+  const { clientConfig, ...server } = await serve(() => ({ allowed: false }));
+  const webhook = {
+    name: 'deny.shop.test',
+    clientConfig,
+    rules: [
+      { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] },
+    ],
+    sideEffects: 'None',
+    admissionReviewVersions: ['v1'],
+  };
+  return { ...server, configuration: { metadata: { name: 'deny' }, webhooks: [webhook] } };
+}
+
+async function serve(
+  respond: (review: Review) => object,
+): Promise<AsyncDisposable & { clientConfig: object }> {
+  const { authority, server } = issueCertificates({
+    authorityName: 'webhook',
+    hosts: ['127.0.0.1'],
+    now: Date.now(),
+  });
+  const listener = createServer(server, (asked, response) => {
+    void json(asked).then(
+      (body) => {
+        const { request, ...rest } = body as { request: Review };
+        response.setHeader('content-type', 'application/json');
+        response.end(
+          JSON.stringify({ ...rest, response: { uid: request.uid, ...respond(request) } }),
+        );
+      },
+      () => response.destroy(),
+    );
+  });
+  await once(listener.listen(0, '127.0.0.1'), 'listening');
+  const url = `https://127.0.0.1:${(listener.address() as AddressInfo).port}`;
+  return {
+    clientConfig: { url, caBundle: btoa(authority) },
+    [Symbol.asyncDispose]: () => Promise.resolve(listener.close().closeAllConnections()),
+  };
+}
