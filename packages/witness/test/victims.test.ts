@@ -34,3 +34,40 @@ it('a test binary of cargo that was started by itself is the application', () =>
 it("Surefire's program has the same name in each run", () => {
   expect(programOf(['java', '-jar', booter])).toBe('/shop/target/surefire/surefirebooter.jar');
 });
+
+const gradleWorker = 'worker.org.gradle.process.internal.worker.GradleWorkerMain';
+const wrapper = 'org.apache.maven.wrapper.MavenWrapperMain';
+
+it.each([
+  [
+    `java|-Dorg.gradle.internal.worker.tmpdir=/t|@/t/gradle-worker-classpath123.txt|-Xmx512m|-ea|${gradleWorker}|'Gradle Test Executor 7'`,
+    gradleWorker,
+    true,
+  ],
+  [
+    'java|@/t/surefire/surefireargs-20261226101500123_3|/t/surefire|2026-12-26T10-15-00_123-jvmRun1',
+    '/t/surefire/surefireargs',
+    true,
+  ],
+  [
+    'java|@/t/surefire/surefireargs8146372950183746520|/t/surefire',
+    '/t/surefire/surefireargs',
+    true,
+  ],
+  [`java|-classpath|.mvn/wrapper/maven-wrapper.jar|${wrapper}|test`, wrapper, true],
+  [`${cargoTest}|--exact|takes_a_job|--nocapture`, '/shop/target/debug/deps/worker', true],
+  ['/t/rustdoctestAb12Cd/rust_out', '/t/rustdoctestAb12Cd/rust_out', true],
+  ['java|@/t/idea_arg_file1234567|com.example.Operator', 'com.example.Operator', false],
+  [
+    'java|-cp|@/t/spring-boot-123.argfile|com.example.Operator|-jar|a.jar',
+    'com.example.Operator',
+    false,
+  ],
+  ['java|-p|mods|-m|shop/com.example.Operator', 'shop/com.example.Operator', false],
+  ['java|@/t/operator-20261226.args|--port|8080', '/t/operator.args', false],
+  ['java|-version', 'java', false],
+])('%s is the program %s', (line, program, isTest) => {
+  const one = processOf(line);
+
+  expect([programOf(one.words), isTestRunner(one, undefined)]).toEqual([program, isTest]);
+});

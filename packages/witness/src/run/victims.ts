@@ -5,12 +5,17 @@ import type { Process } from '../machine/processes.js';
 
 const interpreter = /^(python[\d.]*|node|java|ruby|bun|deno|(ba|da)?sh)$/;
 /** Options of interpreters whose value is a word of its own, and not the program. */
-const withValue =
-  /^(-cp|-classpath|--class-path|-r|--require|--import|--loader|-X|-W|--add-(opens|exports|modules|reads)|--module-path)$/;
+const withValue = /^(-r|--require|--import|--loader|-X|-W)$/;
+const javaWithValue =
+  /^(-cp|-classpath|-p|--(class-path|(upgrade-)?module-path|add-(opens|exports|modules|reads)|patch-module|limit-modules|enable-native-access|source))$/;
+/** `Main`, `com.example.Main`, `module/com.example.Main` or `src/Main.java`. */
+const javaMain = /^([\w.]+\/)?(\w+\.)*[A-Z][\w$]*$|\.java$/;
 const runnerName =
-  /^(py\.?test|unittest|vitest|jest|mocha|ava|tap|tox|ctest|gradlew?|mvnw?)\b|junit|surefire|gradle|plexus\.classworlds|\.test$|\.(test|spec)\.\w+$|^test_\w+\.py$|_test\.py$/i;
-/** Of `go test` and `cargo test`. */
-const testBinary = /\.test$|(^|\/)deps\/[\w-]+-[\da-f]{16}$/;
+  /^(py\.?test|unittest|vitest|jest|mocha|ava|tap|tox|ctest|gradlew?|mvnw?)\b|junit|surefire|gradle|plexus\.classworlds|^org\.(apache\.maven|mvndaemon)\.|\.test$|\.(test|spec)\.\w+$|^test_\w+\.py$|_test\.py$/i;
+/** Of `cargo test` and nextest. The hash changes with the compiler and its flags. */
+const cargoTest = /((?:^|\/)deps\/[\w-]+)-[\da-f]{16}$/;
+/** Of `go test`, and of Rust's documentation tests. */
+const testBinary = /\.test$|\/rustdoctest\w+\/rust_out$/;
 /** What `python -c` runs in a worker of pytest-xdist. */
 const xdistWorker = 'import sys;exec(eval(sys.stdin.readline()))';
 /** Runners in JavaScript start workers of any name, and some give them a title. */
@@ -56,7 +61,7 @@ export function isAdopted(child: number): boolean {
 export function isTestRunner({ words }: Process, parent: Process | undefined): boolean {
   const [file = ''] = words;
   // Compiled tests often start their own binary once more, as the program.
-  if (testBinary.test(file)) return parent?.words[0] !== file;
+  if (testBinary.test(file) || cargoTest.test(file)) return parent?.words[0] !== file;
   if (words.includes(xdistWorker) || file.startsWith('[pytest-xdist ')) return true;
   const program = programOf(words);
   const isNodeTest = basename(file) === 'node' && words.includes('--test');
@@ -65,13 +70,25 @@ export function isTestRunner({ words }: Process, parent: Process | undefined): b
 
 /** The file that runs, or the script, module or class that its interpreter runs. Other words may be any paths. */
 export function programOf([file = '', ...words]: readonly string[]): string {
-  if (!interpreter.test(basename(file))) return file;
-  const jar = basename(file) === 'java' ? words.indexOf('-jar') : -1;
-  // Surefire puts the time into the name of its file.
-  if (jar !== -1) return (words[jar + 1] ?? file).replace(/(surefirebooter)[\d_-]+/, '$1');
+  if (!interpreter.test(basename(file))) return file.replace(cargoTest, '$1');
+  if (basename(file) === 'java') return javaProgramOf(words) ?? file;
   const at = words.findIndex(
     (one, i) => !one.startsWith('-') && !withValue.test(words[i - 1] ?? ''),
   );
   const isText = /^-[ce]$/.test(words[at - 1] ?? '');
   return isText ? file : (words[at] ?? file);
+}
+
+/** Build tools put a time or a random number into the names of the jars and argument files that they write. */
+function javaProgramOf(words: readonly string[]): string | undefined {
+  const operands = words.flatMap((one, i) => {
+    if (one.startsWith('-') || javaWithValue.test(words[i - 1] ?? '')) return [];
+    return [{ word: one, isJar: words[i - 1] === '-jar' }];
+  });
+  const [first] = operands;
+  const main = operands.find(({ word }) => !word.startsWith('@'));
+  if (main?.isJar === true) return main.word.replace(/(surefirebooter)[\d_-]+/, '$1');
+  if (main !== undefined && (main === first || javaMain.test(main.word))) return main.word;
+  // The main class is in an argument file, as when Surefire tests a module.
+  return first?.word.slice(1).replace(/[_-]?\d{6}[\d_-]*(?=[^/]*$)/, '');
 }
