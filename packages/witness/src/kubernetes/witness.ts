@@ -14,6 +14,7 @@ export class KubernetesWitness {
   readonly #clock: Clock;
   readonly #fronts = new Set<Front>();
   #run: KubernetesRun;
+  #isReached = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -22,7 +23,12 @@ export class KubernetesWitness {
 
   /** Resolves when it listens. All its ports serve the same run. */
   async standBefore(options: FrontOptions): Promise<OpenFront> {
-    const front = new Front(options, this.#clock, () => this.#run);
+    const front = new Front(
+      options,
+      this.#clock,
+      () => this.#run,
+      () => (this.#isReached = true),
+    );
     await front.listen();
     this.#fronts.add(front);
     const close = (): void => {
@@ -35,6 +41,11 @@ export class KubernetesWitness {
   /** What has passed since `begin`, but for what the test reads. It grows, and answers come later. Throws WitnessError. */
   get seen(): readonly Seen[] {
     return this.#run.seen;
+  }
+
+  /** A request of any kind has come to any of its ports, in any run. */
+  get isReached(): boolean {
+    return this.#isReached;
   }
 
   /** Since `begin`, somebody has asked where nothing fails. */

@@ -1,11 +1,12 @@
 // The way from the witness to a real API server. The witness has no key for a client's certificate, so it checks the
 // certificate itself, and names the user in headers that the server believes of it alone.
 import { once } from 'node:events';
-import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { Agent, request } from 'node:https';
 import type { RequestOptions } from 'node:https';
 import { text } from 'node:stream/consumers';
 import type { Certificate } from '@corral/kit';
+import type { Headers } from './headers.js';
 
 export type User = { readonly name: string; readonly groups: readonly string[] };
 
@@ -21,7 +22,7 @@ export type ApiServerAddress = {
 export type Sent = {
   readonly method: string;
   readonly target: string;
-  readonly headers: IncomingHttpHeaders;
+  readonly headers: Headers;
   /** Undefined: the request has a token, or nothing. */
   readonly user: User | undefined;
 };
@@ -35,9 +36,6 @@ export function trustingFlags(caFile: string): Readonly<Record<string, string>> 
   };
 }
 
-/** They are about one connection. */
-export const hopHeaders =
-  /^(:|(connection|keep-alive|proxy-connection|te|transfer-encoding|upgrade|http2-settings)$)/;
 /** Clients may not name users by themselves; and events have to be readable, so nothing is compressed. */
 const keptBack = /^(x-remote-|(host|expect|content-length|accept-encoding)$)/;
 /** The server ends idle connections after 90 s, and a request must not meet that. */
@@ -68,9 +66,7 @@ export class ApiServer {
   }
 
   optionsOf({ method, target, headers, user }: Sent, more: OutgoingHttpHeaders): RequestOptions {
-    const passed = Object.entries(headers).filter(
-      ([name]) => !hopHeaders.test(name) && !keptBack.test(name),
-    );
+    const passed = Object.entries(headers).filter(([name]) => !keptBack.test(name));
     const bytesOf = (words: string): string => Buffer.from(words).toString('latin1');
     const named = user && {
       'x-remote-user': bytesOf(user.name),

@@ -1,21 +1,22 @@
 // One request on its way through the witness to an API server, and what a failure does to it and to its answer.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { pipeline } from 'node:stream/promises';
-import { drained, systemErrorCode } from '@corral/kit';
+import { systemErrorCode } from '@corral/kit';
 import type { Entry } from '../../run/entry.js';
 import type { Verdict } from '../../run/run.js';
-import { eventsIn } from '../names/events.js';
 import { readRequest } from '../names/requests.js';
 import type { Asked } from '../names/requests.js';
 import type { KubernetesRun, Question } from '../run/run.js';
-import { hopHeaders } from './api-server.js';
 import type { ApiServer, Sent } from './api-server.js';
-import { answerExpired, answerOf, inject, tooMany, unavailable } from './statuses.js';
+import { firstOf } from './headers.js';
+import { answerOf, expired, inject, tooMany, unavailable } from './statuses.js';
+import { forward } from './transport.js';
+import type { Transport } from './transport.js';
 
 export type Way = Pick<Question, 'connection' | 'user' | 'isDirect'> & {
   readonly run: KubernetesRun;
   readonly server: ApiServer;
+  readonly transport: Transport;
   /** The operator loses the server, for as long as a restart takes. */
   readonly restart: () => void;
 };
@@ -64,17 +65,15 @@ export class Exchange {
       connection,
       token: undefined,
       user,
-      agent: this.#sent.headers['user-agent'] ?? '',
+      agent: firstOf(this.#sent.headers, 'user-agent') ?? '',
       isDirect,
       isConditional,
       changeObject: () => server.changeObject(asked.path),
     };
   }
 
-  async #passUnnamed(body: Buffer): Promise<void> {
-    const answer = await this.#way.server.send(this.#sent, body, this.#gone.signal);
-    this.#beginAnswer(answer);
-    await pipeline(answer, this.#response);
+  #passUnnamed(body: Buffer): Promise<void> {
+    return this.#way.transport.pass(body, this.#gone.signal);
   }
 
   async #passNamed(question: Question, body: Buffer): Promise<void> {
@@ -129,30 +128,27 @@ export class Exchange {
       answer.resume();
       return;
     }
-    this.#beginAnswer(answer);
-    await pipeline(answer, this.#response);
+    await forward(answer, this.#response);
   }
 
   async #watch(question: Question, entry: Entry, body: Buffer): Promise<void> {
-    const { run, server } = this.#way;
+    const { run, transport } = this.#way;
     const { asked } = question;
     const oldest = run.oldestBehind(asked);
     if (oldest !== undefined) {
       entry.answer = '410 Expired';
-      answerExpired(this.#response, asked, oldest);
+      transport.failWatch(expired(asked, oldest));
       return;
     }
-    const answer = await server.send(this.#sent, body, this.#gone.signal);
-    entry.answer = answerOf(asked, answer.statusCode ?? 0);
+    const watch = await transport.watch(body, this.#gone.signal);
+    entry.answer = answerOf(asked, watch.code);
     if (entry.failure === 'answer-lost') {
-      answer.destroy();
       this.cut();
       return;
     }
     run.settled(entry);
-    this.#beginAnswer(answer);
-    this.#response.flushHeaders();
-    for await (const event of eventsIn(answer, answer.headers['content-type'] ?? '')) {
+    watch.begin();
+    for await (const event of watch.events) {
       await run.caughtUp(asked.resource);
       if (this.#gone.signal.aborted) return;
       const [told, verdict] = run.tell(question, event);
@@ -164,14 +160,9 @@ export class Exchange {
       }
       if (told?.failure?.startsWith('watch-') === true) break;
       if (told !== undefined) told.answer = 'delivered';
-      if (!this.#response.write(event.bytes)) await drained(this.#response);
+      await watch.send(event);
     }
-    this.#response.end();
-  }
-
-  #beginAnswer({ statusCode = 0, headers }: IncomingMessage): void {
-    const passed = Object.entries(headers).filter(([name]) => !hopHeaders.test(name));
-    this.#response.writeHead(statusCode, Object.fromEntries(passed));
+    watch.end();
   }
 }
 

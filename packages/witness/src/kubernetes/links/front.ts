@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { createServer as createHttp1 } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer as createHttp2 } from 'node:http2';
-import { request as httpsRequest } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { createServer } from 'node:tls';
 import type { Server, TLSSocket } from 'node:tls';
@@ -15,7 +14,12 @@ import type { KubernetesRun } from '../run/run.js';
 import { ApiServer } from './api-server.js';
 import type { ApiServerAddress, Sent, User } from './api-server.js';
 import { Exchange } from './exchange.js';
+import { firstOf, headersOf } from './headers.js';
 import { answerWith, unauthorized } from './statuses.js';
+import { overHttp } from './transport.js';
+import { tunnel, upgradeOf } from './tunnel.js';
+import type { Upgrade } from './tunnel.js';
+import { isWebSocketWatch, overWebSocket, tokenInProtocols } from './web-socket.js';
 
 export type FrontOptions = {
   readonly server: ApiServerAddress;
@@ -36,6 +40,7 @@ export class Front {
   readonly #options: FrontOptions;
   readonly #clock: Clock;
   readonly #runNow: () => KubernetesRun;
+  readonly #onRequest: () => void;
   readonly #server: ApiServer;
   readonly #listener: Server;
   readonly #sockets = new Set<Duplex>();
@@ -43,10 +48,16 @@ export class Front {
   readonly #exchanges = new Map<Exchange, Promise<unknown>>();
   #away: Timer | undefined;
 
-  constructor(options: FrontOptions, clock: Clock, runNow: () => KubernetesRun) {
+  constructor(
+    options: FrontOptions,
+    clock: Clock,
+    runNow: () => KubernetesRun,
+    onRequest: () => void,
+  ) {
     this.#options = options;
     this.#clock = clock;
     this.#runNow = runNow;
+    this.#onRequest = onRequest;
     this.#server = new ApiServer(options.server);
     const { certificate, clientCa: ca = [] } = options;
     const tls = { ...certificate, ca, requestCert: true, rejectUnauthorized: false };
@@ -109,10 +120,17 @@ export class Front {
       onGone: (callback) => void socket.once('close', callback),
     };
     const user = userOf(socket);
-    const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
-      if (user === 'unknown' && request.headers.authorization === undefined) {
+    const onRequest = (
+      request: IncomingMessage,
+      response: ServerResponse,
+      upgrade?: Upgrade,
+    ): void => {
+      this.#onRequest();
+      const sent = sentOf(request, user);
+      if (user === 'unknown' && credentialsOf(sent) === undefined)
         answerWith(response, unauthorized);
-      } else this.#serve(sentOf(request, user), request, response, connection);
+      else if (upgrade && !isWebSocketWatch(request, sent)) tunnel(upgrade, sent, this.#server);
+      else this.#serve(sent, request, response, connection, upgrade);
     };
     if (socket.alpnProtocol === 'h2') {
       // Its requests and responses are made to stand for those of HTTP/1.1.
@@ -124,7 +142,8 @@ export class Front {
     }
     const http1 = createHttp1({ keepAliveTimeout: 0, requestTimeout: 0 }, onRequest);
     http1.on('upgrade', (request: IncomingMessage, _socket, head: Buffer) => {
-      this.#tunnel(sentOf(request, user), socket, head);
+      const upgrade = upgradeOf(request, head);
+      onRequest(request, upgrade.response, upgrade);
     });
     http1.emit('connection', socket);
   }
@@ -134,11 +153,15 @@ export class Front {
     request: IncomingMessage,
     response: ServerResponse,
     connection: Connection,
+    upgrade: Upgrade | undefined,
   ): void {
     const run = this.#runNow();
     const exchange = new Exchange(sent, response, {
       run,
       server: this.#server,
+      transport: upgrade
+        ? overWebSocket(upgrade, sent, this.#server)
+        : overHttp(response, sent, this.#server),
       connection,
       user: nameOfUser(sent),
       isDirect: this.#options.isDirect ?? false,
@@ -146,37 +169,6 @@ export class Front {
     });
     const over = exchange.pass(request).then(() => this.#exchanges.delete(exchange));
     this.#exchanges.set(exchange, over);
-  }
-
-  /** WebSockets and SPDY pass as they are: nothing in them is named or fails. */
-  #tunnel(sent: Sent, client: Duplex, head: Buffer): void {
-    const upgrade = { connection: 'Upgrade', upgrade: sent.headers.upgrade };
-    const asked = httpsRequest(this.#server.optionsOf(sent, upgrade)).end();
-    const begin = (
-      { statusCode, statusMessage, rawHeaders }: IncomingMessage,
-      kept = /./,
-    ): void => {
-      const lines = rawHeaders.flatMap((name, i) =>
-        i % 2 === 0 && kept.test(name) ? `${name}: ${rawHeaders[i + 1]}\r\n` : [],
-      );
-      client.write(`HTTP/1.1 ${statusCode} ${statusMessage}\r\n${lines.join('')}\r\n`, 'latin1');
-    };
-    asked.on('error', () => client.destroy());
-    asked.on('response', (answer) => {
-      // The end of the connection tells where the refusal ends.
-      begin(answer, /^content-type$/i);
-      answer.on('error', () => client.destroy()).pipe(client);
-    });
-    asked.on('upgrade', (answer, server, first: Buffer) => {
-      begin(answer);
-      client.write(first);
-      server.write(head);
-      server
-        .on('error', () => client.destroy())
-        .pipe(client)
-        .pipe(server);
-      client.once('close', () => server.destroy());
-    });
   }
 }
 
@@ -190,18 +182,21 @@ function userOf(socket: TLSSocket): User | 'unknown' | undefined {
   return { name: subject.CN, groups: [subject.O ?? []].flat() };
 }
 
-function sentOf(
-  { method = '', url = '', headers }: IncomingMessage,
-  user: User | 'unknown' | undefined,
-): Sent {
+function sentOf(request: IncomingMessage, user: User | 'unknown' | undefined): Sent {
+  const { method = '', url = '' } = request;
+  const headers = headersOf(request);
   return { method, target: url, headers, user: user === 'unknown' ? undefined : user };
 }
 
+function credentialsOf({ headers }: Sent): string | undefined {
+  return firstOf(headers, 'authorization') ?? tokenInProtocols(headers);
+}
+
 /** Only to tell callers apart: the server checks tokens. */
-function nameOfUser({ user, headers }: Sent): string | undefined {
-  const [, claims = ''] = headers.authorization?.split('.') ?? [];
+function nameOfUser(sent: Sent): string | undefined {
+  const [, claims = ''] = credentialsOf(sent)?.split('.') ?? [];
   const account = readable(
     () => (JSON.parse(Buffer.from(claims, 'base64url').toString()) as { sub?: string }).sub,
   );
-  return headers['impersonate-user']?.toString() ?? user?.name ?? account;
+  return firstOf(sent.headers, 'impersonate-user') ?? sent.user?.name ?? account;
 }

@@ -4,7 +4,7 @@ import type { ServerResponse } from 'node:http';
 import { marked } from '../../names/seen.js';
 import type { Asked } from '../names/requests.js';
 
-type Status = {
+export type Status = {
   readonly code: number;
   readonly reason: string;
   readonly message: string;
@@ -37,12 +37,35 @@ export function inject(response: ServerResponse, status: Status): void {
   answerWith(response, { ...status, message: marked(status.message) });
 }
 
-/** A watch begins all the same, and its only event is the error. */
-export function answerExpired(response: ServerResponse, { query }: Asked, oldest: bigint): void {
+/** For a watch from a version before `oldest`. */
+export function expired({ query }: Asked, oldest: bigint): Status {
   const message = `too old resource version: ${query.get('resourceVersion') ?? ''} (${oldest})`;
-  const object = objectOf({ code: 410, reason: 'Expired', message });
-  response.writeHead(200, { 'content-type': 'application/json' });
-  response.end(`${JSON.stringify({ type: 'ERROR', object })}\n`);
+  return { message, reason: 'Expired', code: 410 };
+}
+
+/** The last event of a watch. In protocol buffers it lacks the length that precedes it in an HTTP body. */
+export function errorEventOf(status: Status, encoding: 'json' | 'protobuf'): Buffer {
+  if (encoding === 'json') {
+    return Buffer.from(`${JSON.stringify({ type: 'ERROR', object: objectOf(status) })}\n`);
+  }
+  const { message, reason, code } = status;
+  // The messages Status, Unknown and WatchEvent of k8s.io/apimachinery.
+  const metadata = field(1, field(1), field(2), field(3));
+  const texts = [field(2, 'Failure'), field(3, message), field(4, reason)];
+  const raw = field(2, metadata, ...texts, varint(6 << 3), varint(code));
+  const unknown = [field(1, field(1, 'v1'), field(2, 'Status')), raw, field(3), field(4)];
+  return Buffer.concat([field(1, 'ERROR'), field(2, field(1, 'k8s\0', ...unknown))]);
+}
+
+/** A length-delimited field of protocol buffers. */
+function field(number: number, ...parts: readonly (Buffer | string)[]): Buffer {
+  const content = Buffer.concat(parts.map((part) => Buffer.from(part)));
+  return Buffer.concat([varint((number << 3) | 2), varint(content.length), content]);
+}
+
+function varint(value: number): Buffer {
+  if (value < 128) return Buffer.of(value);
+  return Buffer.concat([Buffer.of((value & 127) | 128), varint(value >>> 7)]);
 }
 
 function objectOf(status: Status): object {

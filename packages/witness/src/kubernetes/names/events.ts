@@ -1,4 +1,4 @@
-// Cuts the answer of a watch into its events, in JSON and in protocol buffers, and reads whom each is about.
+// Cuts the response of a watch into its events, in JSON and in protocol buffers, and reads whom each is about.
 import { readable } from '../../machine/readable.js';
 
 export type WatchEvent = {
@@ -37,16 +37,17 @@ const protobuf: Encoding = {
     const length = bytes.length < lengthBytes ? Infinity : lengthBytes + bytes.readUInt32BE();
     return length <= bytes.length ? length : undefined;
   },
-  read(framed) {
-    const event = framed.subarray(lengthBytes);
-    // Every kind of object has its metadata in the first field.
-    const metadata = fieldOf(fieldOf(fieldOf(event, 2, 1)?.subarray(magicBytes), 2), 1);
-    const textOf = (number: number): string | undefined =>
-      fieldOf(metadata, number)?.toString() || undefined;
-    const type = fieldOf(event, 1)?.toString() ?? '';
-    return { type, name: textOf(1), namespace: textOf(3), resourceVersion: textOf(6) };
-  },
+  read: (framed) => readProtobuf(framed.subarray(lengthBytes)),
 };
+
+function readProtobuf(event: Buffer): Told {
+  // Every kind of object has its metadata in the first field.
+  const metadata = fieldOf(fieldOf(fieldOf(event, 2, 1)?.subarray(magicBytes), 2), 1);
+  const textOf = (number: number): string | undefined =>
+    fieldOf(metadata, number)?.toString() || undefined;
+  const type = fieldOf(event, 1)?.toString() ?? '';
+  return { type, name: textOf(1), namespace: textOf(3), resourceVersion: textOf(6) };
+}
 
 const unknown: Encoding = { lengthOf: ({ length }) => length, read: () => ({ type: '' }) };
 
@@ -66,6 +67,12 @@ export async function* eventsIn(
     }
   }
   if (rest.length > 0) yield { bytes: rest, type: '' };
+}
+
+/** A message of a WebSocket is one whole event, with no length before it. */
+export function eventInMessage(bytes: Buffer, isBinary: boolean): WatchEvent {
+  const read = isBinary ? readProtobuf : json.read;
+  return { bytes, ...(readable(() => read(bytes)) ?? { type: '' }) };
 }
 
 /** The bytes of the field with that number, and of the next number within those. */

@@ -1,0 +1,50 @@
+// Passes an upgraded connection on byte for byte, as exec, attach, port-forward and logs need it.
+import { ServerResponse } from 'node:http';
+import type { IncomingMessage } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import { pipeline } from 'node:stream';
+import type { ApiServer, Sent } from './api-server.js';
+import { headersOf } from './headers.js';
+
+/** A request to switch protocols. */
+export type Upgrade = {
+  readonly request: IncomingMessage;
+  /** What the client has sent after the request. */
+  readonly head: Buffer;
+  /** For any status but 101. The connection ends with it. */
+  readonly response: ServerResponse;
+};
+
+/** Node's server has left the connection of `request` to us. */
+export function upgradeOf(request: IncomingMessage, head: Buffer): Upgrade {
+  const { socket } = request;
+  const response = new ServerResponse(request);
+  response.shouldKeepAlive = false;
+  response.assignSocket(socket);
+  response.once('finish', () => socket.end());
+  socket.on('drain', () => response.emit('drain'));
+  return { request, head, response };
+}
+
+export function tunnel({ request, head, response }: Upgrade, sent: Sent, to: ApiServer): void {
+  const { socket: client, headers } = request;
+  const upgrade = { connection: 'Upgrade', upgrade: headers.upgrade };
+  const asked = httpsRequest(to.optionsOf(sent, upgrade)).end();
+  asked.on('error', () => client.destroy());
+  asked.on('response', (refusal) => {
+    response.writeHead(refusal.statusCode ?? 0, headersOf(refusal));
+    pipeline(refusal, response, () => undefined);
+  });
+  asked.on('upgrade', ({ statusCode, statusMessage, rawHeaders }, server, first: Buffer) => {
+    const lines = rawHeaders.map((text, i) => (i % 2 === 0 ? `${text}: ` : `${text}\r\n`));
+    client.write(`HTTP/1.1 ${statusCode} ${statusMessage}\r\n${lines.join('')}\r\n`, 'latin1');
+    client.write(first);
+    server.write(head);
+    server
+      .on('error', () => client.destroy())
+      .pipe(client)
+      .pipe(server);
+    if (client.destroyed) server.destroy();
+    client.once('close', () => server.destroy());
+  });
+}

@@ -1,0 +1,157 @@
+// Watches over WebSocket, as fabric8 opens them. Each message is one event: JSON as text, other encodings as binary.
+import type { IncomingMessage } from 'node:http';
+import { asksForWebSocket } from '@corral/kit';
+import { WebSocket, WebSocketServer, createWebSocketStream } from 'ws';
+import { eventInMessage } from '../names/events.js';
+import type { WatchEvent } from '../names/events.js';
+import { readRequest } from '../names/requests.js';
+import type { ApiServer, Sent } from './api-server.js';
+import { firstOf } from './headers.js';
+import type { Headers } from './headers.js';
+import { errorEventOf } from './statuses.js';
+import { httpWatchOf } from './transport.js';
+import type { OpenWatch, Transport } from './transport.js';
+import { tunnel } from './tunnel.js';
+import type { Upgrade } from './tunnel.js';
+
+type Message = WatchEvent & { readonly isBinary: boolean };
+
+/** Browsers cannot set Authorization, so the server takes a token as a subprotocol, too. */
+const bearerPrefix = 'base64url.bearer.authorization.k8s.io.';
+const httpToken = /^[\w!#$%&'*+.^`|~-]+$/;
+/** RFC 6455, 7.4.1. The last two are never sent: a close frame without a code, and no close frame. */
+const closeCodes = { normal: 1000, none: 1005, broken: 1006 };
+/** An API server compresses nothing, and limits the size of objects by itself. */
+const settings = { perMessageDeflate: false, maxPayload: 0 };
+
+/** False also for a malformed handshake, which the server is to refuse in its own words. */
+export function isWebSocketWatch(request: IncomingMessage, sent: Sent): boolean {
+  const { method, target, headers } = sent;
+  const asked = readRequest(method, target);
+  const protocols = protocolsOf(headers);
+  return (
+    asked?.verb === 'watch' &&
+    asked.subresource === undefined &&
+    asksForWebSocket(request) &&
+    headers['sec-websocket-version'] === '13' &&
+    headers['sec-websocket-key'] !== undefined &&
+    protocols.every((one, i) => httpToken.test(one) && protocols.indexOf(one) === i)
+  );
+}
+
+export function tokenInProtocols(headers: Headers): string | undefined {
+  const bearer = protocolsOf(headers).find((one) => one.startsWith(bearerPrefix));
+  return bearer && Buffer.from(bearer.slice(bearerPrefix.length), 'base64url').toString();
+}
+
+export function overWebSocket(upgrade: Upgrade, sent: Sent, server: ApiServer): Transport {
+  return {
+    pass: () => Promise.resolve(tunnel(upgrade, sent, server)),
+    watch: (_, gone) => watch(upgrade, connect(sent, server, gone)),
+    failWatch(status) {
+      const protocol = protocolsOf(sent.headers).find((one) => !one.startsWith(bearerPrefix));
+      const binary = /^[^,]*protobuf/.test(firstOf(sent.headers, 'accept') ?? '');
+      const client = accept(upgrade, protocol);
+      client?.send(errorEventOf(status, binary ? 'protobuf' : 'json'), { binary });
+      client?.close(closeCodes.normal);
+    },
+  };
+}
+
+function protocolsOf(headers: Headers): string[] {
+  const lists = [headers['sec-websocket-protocol'] ?? []].flat();
+  return lists.flatMap((list) => list.split(',')).map((one) => one.trim());
+}
+
+function connect(sent: Sent, server: ApiServer, gone: AbortSignal): WebSocket {
+  // Each of the two connections has a handshake of its own.
+  const passed = Object.entries(sent.headers).filter(
+    ([name]) => !name.startsWith('sec-websocket-'),
+  );
+  const { host, port, agent, headers } = server.optionsOf(
+    { ...sent, headers: Object.fromEntries(passed) },
+    {},
+  );
+  const upstream = new WebSocket(`wss://${host}:${port}`, protocolsOf(sent.headers), {
+    ...settings,
+    agent,
+    headers,
+    finishRequest(request) {
+      // As a part of the URL it would be normalized.
+      request.path = sent.target;
+      request.end();
+    },
+  });
+  if (gone.aborted) upstream.terminate();
+  gone.addEventListener('abort', () => upstream.terminate());
+  return upstream;
+}
+
+function watch(upgrade: Upgrade, upstream: WebSocket): Promise<OpenWatch> {
+  return new Promise((resolve, reject) => {
+    upstream.on('error', (cause) => reject(broken(cause)));
+    upstream.once('unexpected-response', (_, refusal) => {
+      resolve(httpWatchOf(refusal, upgrade.response));
+    });
+    upstream.once('open', () => resolve(relay(upgrade, upstream)));
+  });
+}
+
+function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
+  // From the start: the first events may have come with the handshake. Text arrives as strings.
+  const messages = createWebSocketStream(upstream, { readableObjectMode: true });
+  // Its reader gets the error, also if that comes before the first read.
+  messages.on('error', () => undefined);
+  let client: WebSocket | undefined;
+  let closed: { readonly code: number; readonly reason?: Buffer } | undefined;
+  upstream.once('close', (code, reason) => (closed = { code, reason }));
+  let ending: NonNullable<typeof closed> = { code: closeCodes.normal };
+
+  async function* events(): AsyncGenerator<Message> {
+    try {
+      for await (const message of messages as AsyncIterable<Buffer | string>) {
+        const isBinary = typeof message !== 'string';
+        yield { ...eventInMessage(isBinary ? message : Buffer.from(message), isBinary), isBinary };
+      }
+    } catch (cause) {
+      throw broken(cause);
+    }
+    if (closed === undefined || closed.code === closeCodes.broken) throw broken();
+    // A watch that a fault has ended never gets here.
+    ending = closed;
+  }
+
+  return {
+    code: 101,
+    events: events(),
+    begin: () => void (client = accept(upgrade, upstream.protocol)),
+    send: ({ bytes, isBinary }) =>
+      new Promise((resolve) => {
+        if (client === undefined) resolve();
+        else client.send(bytes, { binary: isBinary }, () => resolve());
+      }),
+    end() {
+      if (ending.code === closeCodes.none) client?.close();
+      else client?.close(ending.code, ending.reason);
+    },
+  };
+}
+
+/** Undefined where the client has left, or was refused for its key. Pings get their pongs from `ws`. */
+function accept({ request, head }: Upgrade, protocol: string | undefined): WebSocket | undefined {
+  const handleProtocols = (): string | false => protocol || false;
+  let client: WebSocket | undefined;
+  new WebSocketServer({ ...settings, noServer: true, handleProtocols }).handleUpgrade(
+    request,
+    request.socket,
+    head,
+    (accepted) => (client = accepted.on('error', () => undefined)),
+  );
+  return client;
+}
+
+/** With a code, as errors of connections have it: it is no bug of the proxy. */
+function broken(cause?: unknown): Error {
+  const error = new Error("the API server's WebSocket broke", { cause });
+  return Object.assign(error, { code: 'ECONNRESET' });
+}
