@@ -1,6 +1,7 @@
 // The witness before an API server of Kubernetes. It has an entry of its own, so that nobody else loads it.
 export { KubernetesWitness } from './witness.js';
 export type { OpenFront } from './witness.js';
+export { bypass } from './bypass.js';
 export { trustingFlags } from './links/api-server.js';
 export type { ApiServerAddress } from './links/api-server.js';
 export { unavailable } from './links/statuses.js';

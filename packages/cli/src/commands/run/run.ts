@@ -24,7 +24,7 @@ import { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
 import { storyOf } from './story.js';
 import type { Surroundings } from '../../temporary-cluster/surroundings.js';
 import type { Run } from './story.js';
-import { UnreachedWarning } from './unreached.js';
+import { UnreachedWarning, warnOfBypass } from './unreached.js';
 
 export type RunFlags = BootFlags & {
   readonly fault: readonly string[];
@@ -78,7 +78,11 @@ export async function runCommand(
     const look = faults.length > 0 ? around.reach : undefined;
     const warning = look && new UnreachedWarning(look, context);
     const stage = { cluster, command, flags, context, corral, around, warning };
-    return await runAll(stage, faults, { repeat, seed }).finally(() => warning?.conclude());
+    const code = await runAll(stage, faults, { repeat, seed }).finally(() => warning?.conclude());
+    // Without a fault, a command that failed has a better explanation of its own.
+    const isOfInterest = faults.length > 0 ? code !== interrupted : code === 0;
+    if (isOfInterest && flags.quiet !== true) warnOfBypass(around, context);
+    return code;
   } finally {
     await around?.close();
     await cluster.down();
@@ -98,6 +102,7 @@ async function runAll(
     const plain = await runOnce(stage, []);
     lengthMs = plain.lengthMs;
     if (plain.code !== 0) return tellFailure(stage, plain, 'without a fault');
+    requireReached(around);
     if (flags.quiet !== true) {
       tell(context, `corral: passed without a fault in ${seconds(lengthMs)}; seed ${seed}\n`);
     }
@@ -112,6 +117,7 @@ async function runAll(
     if (run.code === interrupted) return run.code;
     if (run.code !== 0) return tellFailure(stage, run, which);
     if (run.refused !== 0) return run.refused;
+    if (faults.length > 0) requireReached(around);
     if (faults.length > 0 && !wasMet(run)) {
       unharmed += 1;
       // The first run is the slowest one where it compiles.
@@ -130,6 +136,12 @@ async function runAll(
     tell(context, `corral: passed ${repeat} of ${repeat}${more}\n`);
   }
   return 0;
+}
+
+/** Tests that pass on another server have shown nothing about faults. Throws ClusterError. */
+function requireReached(around: Surroundings): void {
+  const error = around.bypassed?.();
+  if (error !== undefined) throw error;
 }
 
 /** A planned fault was in force before the command ended. */

@@ -2,7 +2,7 @@
 import { systemClock } from '@corral/kit';
 import { tell } from '../../context/context.js';
 import type { Context } from '../../context/context.js';
-import type { Reach } from '../../temporary-cluster/surroundings.js';
+import type { Reach, Surroundings } from '../../temporary-cluster/surroundings.js';
 
 /** Tests that hang would otherwise never get the warning. */
 const silenceMs = 5_000;
@@ -15,6 +15,13 @@ const elsewhere = `  Unless a fault blocked their first connection, the tests ha
 const ownEtcd = `  The tests started an etcd of their own, and --fault acts only on Corral's cluster.
   corral try injects faults into the requests to such a server.
 `;
+
+export function warnOfBypass(around: Surroundings, context: Context): void {
+  const error = around.bypassed?.();
+  if (error === undefined) return;
+  const remedies = error.remedies.map((one) => `  ${one}\n`).join('');
+  tell(context, `corral: ${error.message}\n${remedies}`);
+}
 
 export class UnreachedWarning {
   readonly #look: () => Promise<Reach>;

@@ -2,8 +2,10 @@
 import { nextRequestsAt } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { startFailNextFront } from '@corral/dashboard/fail-next';
+import { ClusterError } from '@corral/kit';
 import type { Programs } from '@corral/kubernetes';
 import { failureKinds } from '@corral/witness';
+import { bypass } from '@corral/witness/kubernetes';
 import type { Context } from '../../context/context.js';
 import type { Surroundings } from '../../temporary-cluster/surroundings.js';
 import { startTestbed } from './testbed.js';
@@ -28,6 +30,11 @@ export async function surroundWithKubernetes(
   });
   return {
     variables: { ...testbed.variables, ...(front && { CORRAL_API_URL: `${front.url}api/v1` }) },
+    bypassed() {
+      if (testbed.witness.isReached) return undefined;
+      const message = `no request reached Corral's API server, so no fault can reach the tests. ${bypass.said}`;
+      return new ClusterError('E_FAILED', message, { remedies: bypass.remedies });
+    },
     async reset() {
       await requests.forget();
       await cluster.heal();
