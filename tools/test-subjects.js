@@ -9,6 +9,7 @@ export const subjects = {
   'e2e/members/answers.test.ts': ['cluster'],
   'e2e/members/controllers.test.ts': ['kubernetes', 'search'],
   'e2e/members/dev.test.ts': ['cluster'],
+  'e2e/members/kubernetes-clients.test.ts': ['kubernetes'],
   'e2e/members/kubernetes.test.ts': ['kubernetes'],
   'e2e/members/membership.test.ts': ['cluster'],
   'e2e/members/quorum.test.ts': ['cluster'],
