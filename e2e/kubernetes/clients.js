@@ -26,9 +26,7 @@ async function watch(path, query, accept = 'application/json') {
   const options = { ca, origin: server, headers: { accept } };
   const socket = new WebSocket(`${server}${path}?watch=true&${query}`, [bearer, 'x'], options);
   const messages = [];
-  socket.on('message', (data, isBinary) =>
-    messages.push(data.toString(isBinary ? 'base64' : 'utf8')),
-  );
+  socket.on('message', (data) => messages.push(new TextDecoder().decode(data)));
   const [code] = await once(socket, 'close');
   return { code, protocol: socket.protocol, messages };
 }

@@ -14,7 +14,7 @@ const singleValued =
 export function headersOf({ rawHeaders }: { readonly rawHeaders: readonly string[] }): Headers {
   const headers = new Map<string, string | string[]>();
   for (let i = 0; i < rawHeaders.length; i += 2) {
-    const [name, value] = [rawHeaders[i]!.toLowerCase(), rawHeaders[i + 1]!];
+    const [name = '', value = ''] = [rawHeaders[i]?.toLowerCase(), rawHeaders[i + 1]];
     const before = headers.get(name);
     if (hopHeaders.test(name)) continue;
     if (before === undefined) headers.set(name, value);

@@ -46,7 +46,10 @@ export function tokenInProtocols(headers: Headers): string | undefined {
 
 export function overWebSocket(upgrade: Upgrade, sent: Sent, server: ApiServer): Transport {
   return {
-    pass: () => Promise.resolve(tunnel(upgrade, sent, server)),
+    pass() {
+      tunnel(upgrade, sent, server);
+      return Promise.resolve();
+    },
     watch: (_, gone) => watch(upgrade, connect(sent, server, gone)),
     failWatch(status) {
       const protocol = protocolsOf(sent.headers).find((one) => !one.startsWith(bearerPrefix));
