@@ -94,14 +94,16 @@ function ofPassed({ faulted, baselines }: Runs): Judged {
         pause !== undefined && pause.quietMs >= ms && pause.afterWrites === stepsOf(first),
     );
   // Where the operator never got the time, only what time cannot undo counts.
-  const isCutShort = quietMs < quietEnoughMs && hasPaused(faulted, patienceMs);
+  const isUnsettled = quietMs < settledMs / 2;
+  const isCutShort =
+    quietMs < quietEnoughMs && hasPaused(faulted, isUnsettled ? settledMs : patienceMs);
   const differences = isCutShort ? lasting.filter(({ isSurplus }) => isSurplus) : lasting;
   if (differences.length === 0) return { shown: first, differences };
   const needsTime =
     differences.some(({ isSurplus }) => !isSurplus) && !differences.some(isDuplicate);
   const nextRun = (): NextRun | undefined => {
     if (baselines.length < masking) return { hasFault: false, isUrgent: true };
-    if (needsTime && quietMs < settledMs / 2 && !hasPaused(faulted, settledMs)) {
+    if (needsTime && isUnsettled) {
       return { ...pausing(first, true, settledMs), isUrgent: true };
     }
     if (needsTime && !hasPaused(baselines, patienceMs)) return pausing(first, false, patienceMs);

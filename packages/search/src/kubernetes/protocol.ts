@@ -1,7 +1,14 @@
 // Which faults of an API server a search tries, for whom, and in which order.
 import { ClusterError } from '@corral/kit';
 import type { Failure, FailureKind, Seen } from '@corral/witness';
-import { casesOf, isAside, isOfInformer, isOfTest, rolesOf } from '@corral/witness/kubernetes';
+import {
+  bypass,
+  casesOf,
+  isAside,
+  isOfInformer,
+  isOfTest,
+  rolesOf,
+} from '@corral/witness/kubernetes';
 import type { KubernetesSeen, Roles } from '@corral/witness/kubernetes';
 import type { Attempt } from '../runs/attempt.js';
 import type { Protocol } from '../runs/protocol.js';
@@ -56,6 +63,7 @@ export function kubernetesProtocol({
         examiner: { assess: (runs) => assess(runs, roles) },
       };
     },
+    unreachable: bypass,
     shapeOf: (request) => (request as KubernetesSeen).class,
     unasked: (plain) => noOperator(plain.flatMap(seenIn), rolesIn(plain), operator),
   };
@@ -101,15 +109,6 @@ function noOperator(
   word: string | undefined,
 ): ClusterError {
   const asked = [...new Set(all.map(({ caller }) => `\n  ${caller.name}`))].join('');
-  if (asked === '') {
-    return new ClusterError(
-      'E_FAILED',
-      'the command passed, and no operator asked the API server',
-      {
-        remedies: ['make your operator take its server from KUBECONFIG, or from envtest'],
-      },
-    );
-  }
   if (word !== undefined && operators.length === 0) {
     return new ClusterError(
       'E_USAGE',

@@ -1,5 +1,5 @@
 // When a test stopped looking, and what its operator had done by then. Times are milliseconds since the start of the run.
-import { faultEndIn, isAside, operatorEndIn, testWritesIn } from '@corral/witness/kubernetes';
+import { faultEndIn, isAside, testWritesIn, watchesEndIn } from '@corral/witness/kubernetes';
 import type { KubernetesSeen } from '@corral/witness/kubernetes';
 import { hitOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
@@ -26,7 +26,7 @@ export function checkTimeOf(run: Attempt): number {
   const writes =
     known.length > 0 ? known : seen.filter((one) => one.sort === 'write' && !isAside(one));
   const first = writes[writes.findLastIndex(({ verb }) => verb !== 'delete') + 1];
-  const end = Math.min(lengthMs, operatorEndIn(seen));
+  const end = Math.min(lengthMs, operatorEndOf(run));
   return first !== undefined && end - first.at <= cleanUpMs ? first.at : lengthMs;
 }
 
@@ -46,7 +46,7 @@ export function sameTimeIn(baseline: Attempt, run: Attempt): number {
 /** For how long the operator had left the objects as they were, although it was running and the fault was over. */
 export function quietMsOf(run: Attempt): number {
   const seen = seenIn(run);
-  const until = Math.min(checkTimeOf(run), operatorEndIn(seen));
+  const until = Math.min(checkTimeOf(run), operatorEndOf(run));
   const faultEnd = faultEndIn(seen);
   // A watch that is never resumed is the operator's doing.
   const healed = faultEnd === Infinity ? (hitOf(run)?.at ?? 0) : faultEnd;
@@ -61,4 +61,14 @@ export function lateMsOf(run: Attempt): number | undefined {
   const [from, until] = [failedAt - run.from, checkTimeOf(run)];
   const last = changeTimesIn(run).findLast((at) => at > from && at < until);
   return last === undefined ? undefined : last - from;
+}
+
+/** Until when the operator is known to have been running. */
+function operatorEndOf(run: Attempt): number {
+  const seen = seenIn(run);
+  const watchesEnd = watchesEndIn(seen);
+  if (faultEndIn(seen) < Infinity) return watchesEnd;
+  // It may be about to resume its watches, but a clean-up often begins by stopping the manager.
+  const cleanUp = run.result?.phases?.find(({ phase }) => phase === 'clean-up');
+  return Math.max(watchesEnd, cleanUp === undefined ? Infinity : cleanUp.at - run.from);
 }

@@ -211,6 +211,22 @@ it.each<[string, (play: Play, isHit: boolean) => void]>([
   expect([verdictOf(found), found.survived.length]).toEqual(['survived', 1]);
 });
 
+it('takes no time for quiet in which the test may have stopped its manager', async () => {
+  const script = (play: Play): void => {
+    play.watch();
+    play.write('test', 'create', 'Order tea');
+    const isHit = !play.write('operator', 'create', 'Claim a');
+    // The restart has ended the watch, and the clean-up waits in vain for the next one.
+    if (isHit) play.changes.pop();
+    play.seen[0] = { ...play.seen[0]!, endedAt: play.now };
+    play.cleanUp('Order tea', isHit ? 6_300 : 0);
+  };
+
+  const { found } = await searchOperator(script, { only: [{ ...only[0], kind: 'restarted' }] });
+
+  expect(ranksOf(found)).toEqual({ findings: [], toReview: [] });
+});
+
 it('proves the same difference once, whichever fault causes it', async () => {
   const { found, runs } = await searchOperator((play) => {
     play.watch();

@@ -4,7 +4,7 @@ import type { KubernetesSeen, ObjectChange } from '@corral/witness/kubernetes';
 import { searchWhole } from '../../src/index.js';
 import type { Attempt, Findings, RunOptions } from '../../src/index.js';
 import { kubernetesProtocol } from '../../src/kubernetes/protocol.js';
-import type { Runner, TestFailure, TestResult } from '../../src/runners/runner.js';
+import type { Phase, Runner, TestFailure, TestResult } from '../../src/runners/runner.js';
 import { idOf } from '../../src/runs/failure-id.js';
 import type { WholeSearch } from '../../src/whole-search.js';
 
@@ -22,6 +22,7 @@ export class Play {
   /** As under Ginkgo: requests have their sender and their phase. */
   isInspected = true;
   phase: 'body' | 'clean-up' = 'body';
+  readonly phases: { phase: Phase; at: number }[] = [{ phase: 'body', at: 0 }];
   now = 0;
   failure: TestFailure | undefined;
   extra: Partial<Attempt> = {};
@@ -80,9 +81,10 @@ export class Play {
   }
 
   /** The clean-up waits for a quiet operator. */
-  cleanUp(object: string): void {
+  cleanUp(object: string, heldMs = 300): void {
     this.phase = 'clean-up';
-    if (this.isInspected) this.now += 300;
+    this.phases.push({ phase: 'clean-up', at: (this.now += 10) });
+    this.now += heldMs;
     this.write('test', 'delete', object);
   }
 
@@ -152,13 +154,7 @@ export async function searchOperator(
     );
     const play = new Play(options, runs.length);
     script(play);
-    const { seen, changes, failure, now } = play;
-    const phases = [
-      { phase: 'body', at: 0 },
-      ...seen
-        .filter(({ phase }) => phase === 'clean-up')
-        .map(({ at }) => ({ phase: 'clean-up', at }) as const),
-    ] as const;
+    const { seen, changes, failure, now, phases } = play;
     results.set(invocation?.words[0] ?? '', {
       status: failure ? 'failed' : 'passed',
       ...(failure && { failure }),

@@ -35,7 +35,7 @@ it('is a finding when the operator stays stuck while the test is made to wait', 
   expect(report).toContain('Order tea\n    - status.phase: "Done"\n    + status.phase: (not set)');
   expect(report).toContain('no object changed for 6 s');
   expect(report).toMatch(
-    /\[body\]\n.*<- the fault\n +40 ms {2}the test fails\n +350 ms {2}\[clean-up\]\n.*delete order tea/s,
+    /\[body\]\n.*<- the fault\n +40 ms {2}the test fails\n +50 ms {2}\[clean-up\]\n.*delete order tea/s,
   );
 });
 

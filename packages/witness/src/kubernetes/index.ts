@@ -11,7 +11,7 @@ export type { Roles } from './names/roles.js';
 export type { ObjectChange } from './names/changes.js';
 export type { KubernetesSeen } from './names/seen.js';
 export { isAside } from './names/seen.js';
-export { faultEndIn, isOfInformer, operatorEndIn, testWritesIn } from './names/times.js';
+export { faultEndIn, isOfInformer, testWritesIn, watchesEndIn } from './names/times.js';
 export { settledMs } from './run/pauses.js';
 export type { Pause } from './run/pauses.js';
 export { freePort } from '../machine/ports.js';

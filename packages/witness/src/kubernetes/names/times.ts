@@ -26,10 +26,10 @@ export function faultEndIn(seen: readonly KubernetesSeen[]): number {
   );
 }
 
-/** When the operator closed its last watch: Infinity while it has one, or may be about to resume one. */
-export function operatorEndIn(seen: readonly KubernetesSeen[]): number {
+/** When the operator's last watch ended: Infinity while it has one, or has had none. */
+export function watchesEndIn(seen: readonly KubernetesSeen[]): number {
   const watches = seen.filter(({ sort, isOfOne }) => sort === 'watch' && !isOfOne);
-  if (watches.length === 0 || faultEndIn(seen) === Infinity) return Infinity;
+  if (watches.length === 0) return Infinity;
   return watches.reduce((last, { endedAt = Infinity }) => Math.max(last, endedAt), 0);
 }
 

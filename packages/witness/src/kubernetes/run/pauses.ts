@@ -2,7 +2,7 @@
 import type { Clock } from '@corral/kit';
 import { isAside } from '../names/seen.js';
 import type { Facts, KubernetesSeen } from '../names/seen.js';
-import { faultEndIn, operatorEndIn, testWritesIn } from '../names/times.js';
+import { faultEndIn, testWritesIn, watchesEndIn } from '../names/times.js';
 
 /** The test waits before its last checks. */
 export type Pause = {
@@ -77,14 +77,12 @@ export class Pauses {
 
   #busyUntil(): number {
     const { seen } = this.#run;
-    // The test has stopped its manager, or has none.
-    if (operatorEndIn(seen) < Infinity || seen.every(({ sort }) => sort !== 'watch'))
-      return -Infinity;
+    const faultEnd = faultEndIn(seen);
+    // A manager without watches has been stopped, unless the fault has ended them.
+    const isStopped = faultEnd < Infinity && watchesEndIn(seen) < Infinity;
+    if (isStopped || seen.every(({ sort }) => sort !== 'watch')) return -Infinity;
     const endOf = ({ sort, at, endedAt = Infinity }: KubernetesSeen): number =>
       sort === 'watch' || sort === 'event' ? at : endedAt;
-    return seen.reduce(
-      (last, one) => (isAside(one) ? last : Math.max(last, endOf(one))),
-      faultEndIn(seen),
-    );
+    return seen.reduce((last, one) => (isAside(one) ? last : Math.max(last, endOf(one))), faultEnd);
   }
 }
