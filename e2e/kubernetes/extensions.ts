@@ -78,6 +78,9 @@ async function serve(
   const url = `https://127.0.0.1:${(listener.address() as AddressInfo).port}`;
   return {
     clientConfig: { url, caBundle: btoa(authority) },
-    [Symbol.asyncDispose]: () => Promise.resolve(listener.close().closeAllConnections()),
+    [Symbol.asyncDispose]: () => {
+      listener.close().closeAllConnections();
+      return Promise.resolve();
+    },
   };
 }
