@@ -1,13 +1,12 @@
 // What `corral run` and `corral try` tell about a suite that sends no request to any API server of Corral's.
 import type { Remedy } from '@corral/kit';
 
-/** `said` follows a sentence that says that no request came. */
+/** `said` follows a sentence that says that no request came. An error shows three remedies at most. */
 export const bypass: { readonly said: string; readonly remedies: readonly Remedy[] } = {
   said: 'The tests use another API server or a fake client, or did not run. Corral sees only the server in KUBECONFIG, and those that envtest starts from KUBEBUILDER_ASSETS.',
   remedies: [
     'use envtest without DownloadBinaryAssets and ControlPlane.APIServer.Path; BinaryAssetsDirectory can stay',
-    'use the server in KUBECONFIG instead of kube-api-test, kind, k3s or a kubeconfig of your own',
-    'make sure that no script or Makefile overrides KUBECONFIG or TEST_ASSET_KUBE_APISERVER',
+    'use the server in KUBECONFIG instead of kube-api-test, kind, k3s or a kubeconfig that a script sets',
     'run Gradle with --rerun after the test task, or it skips tests that are up to date',
   ],
 };
