@@ -102,6 +102,15 @@ describe('the order', () => {
     expect(found.findings.map(({ outcome }) => outcome.shown.test)).toEqual(['a']);
   });
 
+  it('leaves the other subtests to their parent when two need their siblings', async () => {
+    const alone: PlayedTest = () => ({ requests: '', failure: {} });
+
+    const { runs } = await searchPlayed({ a: lock, 'a/1': alone, 'a/2': alone, 'a/3': alone });
+
+    expect(runs).toContain('a/2');
+    expect(runs).not.toContain('a/3');
+  });
+
   it('takes subtests in place of their test', async () => {
     const tests = { a: robust('Put x\nPut y'), 'a/x': robust('Put x'), 'a/y': robust('Put y') };
 

@@ -28,9 +28,11 @@ export class Plan {
     this.#waiting.push(...subjects);
   }
 
-  /** For a test whose subtests take its place. */
+  /** For a test whose subtests, or whose parent, take its place. */
   remove(subject: Subject): void {
-    this.subjects.splice(this.subjects.indexOf(subject), 1);
+    for (const all of [this.subjects, this.#waiting]) {
+      if (all.includes(subject)) all.splice(all.indexOf(subject), 1);
+    }
   }
 
   get waiting(): readonly Subject[] {

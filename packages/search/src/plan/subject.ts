@@ -49,7 +49,7 @@ export type Trial = {
 export class Subject {
   /** Undefined for the whole command. */
   readonly test: Test | undefined;
-  /** The test whose subtest it is, if that passes. */
+  /** The test that it is a part of, unless that is known to fail. */
   parent: Test | undefined;
   /** Its subtests do not take its place. */
   isUndivided = false;
@@ -79,6 +79,7 @@ export class Subject {
 
   constructor(test: Test | undefined, protocol: Protocol) {
     this.test = test;
+    this.parent = test?.parent;
     this.#protocol = protocol;
   }
 

@@ -45,6 +45,8 @@ export type Test = {
   readonly id: string;
   /** Tests of a group are alike (file, class, `describe`): a search visits every group before it returns to one. */
   readonly group: string;
+  /** This test with those that it may depend on. A search takes that where this one fails alone. */
+  readonly parent?: Test | undefined;
   /** One run of this test alone. Several may be under way at once, so each has its own result file. */
   start(): TestRun;
 };

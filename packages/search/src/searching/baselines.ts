@@ -89,8 +89,11 @@ function splitIntoSubtests({ wishes, plan }: Session, subject: Subject, run: Att
 
 /** A subtest that needs its siblings is searched as a part of its parent. */
 function restoreParent({ wishes, plan }: Session, { parent }: Subject): void {
-  if (parent === undefined || plan.subjects.some(({ test }) => test === parent)) return;
-  plan.add([Object.assign(new Subject(parent, wishes.protocol), { isUndivided: true })]);
+  if (parent === undefined) return;
+  if (plan.subjects.some(({ test }) => test === parent)) {
+    // This is the second one, so the others would only fail alone, too, and perhaps by a long timeout.
+    for (const one of plan.waiting.filter((other) => other.parent === parent)) plan.remove(one);
+  } else plan.add([Object.assign(new Subject(parent, wishes.protocol), { isUndivided: true })]);
 }
 
 function isPassed({ code, result }: Attempt): boolean {

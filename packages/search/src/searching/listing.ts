@@ -92,7 +92,8 @@ function executorsOf({ signal, say }: WholeSearch, { stage, contact, deadline }:
 
 /** The test of that id, or the one whose subtest it may be. Throws ClusterError E_USAGE. */
 export function named(id: string, tests: readonly Test[]): readonly [Test] {
-  const test = tests.find((one) => one.id === id) ?? tests.find((one) => isBelow(id, one));
+  const all = [...tests, ...tests.flatMap(({ parent }) => parent ?? [])];
+  const test = all.find((one) => one.id === id) ?? tests.find((one) => isBelow(id, one));
   if (test !== undefined) return [test];
   const ids = tests.map((one) => one.id);
   const near = nearestName(id, ids) ?? ids.find((one) => one.includes(id));

@@ -29,7 +29,7 @@ async function list(words: readonly string[], bench: Workbench): Promise<readonl
 }
 
 function named(id: string, tests: readonly Test[]): Test {
-  const test = tests.find((one) => one.id === id);
+  const test = tests.flatMap((one) => [one, one.parent ?? one]).find((one) => one.id === id);
   if (test === undefined) throw new Error(`no ${id} among ${idsOf(tests).join(', ')}`);
   return test;
 }
@@ -89,13 +89,13 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     return { result: run.read({ code: child.exitCode ?? 137, lines }), lines };
   }
 
-  it('has a test for each spec or outermost Ordered container, which runs exactly that', async () => {
+  it('has a test for each spec, and one for its outermost Ordered container, which runs exactly that', async () => {
     const bench = benchWith();
     const tests = await list([binary, '-ginkgo.skip', 'outcome'], bench);
     expect(existsSync(join(built, 'plain-ran'))).toBe(false);
 
     const runs = [];
-    for (const test of tests) {
+    for (const test of new Set(tests.flatMap((one) => [one.parent ?? [], one].flat()))) {
       const { exit, result } = await runAlone(test, bench);
       expect(result.status, test.id).toBe('passed');
       runs.push([test.id, test.group, ranIn(exit).filter((name) => !name.endsWith('Each'))]);
@@ -115,6 +115,9 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
       ['cart twin is shared', 'cart twin', ['left']],
       ['cart twin is shared #2', 'cart twin', ['right']],
       ['order lifecycle', 'order', ['placed', 'paid', 'sent']],
+      ['order lifecycle is placed', 'order lifecycle', ['placed']],
+      ['order lifecycle later is paid', 'order lifecycle later', ['paid']],
+      ['order lifecycle later is sent', 'order lifecycle later', ['sent']],
       ['order stands alone', 'order', ['alone']],
     ]);
   });
@@ -126,7 +129,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
       [`-ginkgo.focus-file=specs_test.go:${lineOf('DescribeTable')}`],
       ['cart table a', 'cart table b'],
     ],
-    [['-ginkgo.focus=is paid'], ['order lifecycle']],
+    [['-ginkgo.focus=is paid'], ['order lifecycle later is paid']],
     [['-test.run=Plain'], ['TestPlain']],
   ])('applies %j and keeps the ids', async (filters, ids) => {
     const bench = benchWith();

@@ -3,10 +3,10 @@
 import { keyOf } from './specs.js';
 import type { Node, Spec } from './specs.js';
 
-/** What runs as one test: a spec, or the specs of an outermost Ordered container. */
+/** What can run alone for sure: a spec, or the specs of an outermost Ordered container. */
 export type Unit = { readonly path: readonly Node[]; readonly specs: readonly Spec[] };
 
-/** The accepted chance that a container stays in order by luck. Its specs then run together, which is merely slower. */
+/** The accepted chance that a container stays in order by luck. It is then tried in vain when one of its specs fails alone. */
 const chanceMax = 0.001;
 
 /** `shuffle` lists the suite again with a seed. It is called at least once. */

@@ -1,4 +1,4 @@
-// The Ginkgo 2 suite of a test binary as tests: one for each spec, or for each outermost Ordered container.
+// The Ginkgo 2 suite of a test binary as tests: one for each spec, with its outermost Ordered container as parent.
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestBinary } from '../go/build.js';
@@ -64,15 +64,15 @@ async function testsOf(report: Report, launcher: Launcher, options: SuiteOptions
   });
 
   const ids = new Set<string>();
-  return units.sort(bySource).flatMap((unit) => {
+  const testOf = ({ path, specs: listed }: Unit): Test | undefined => {
     // Numbered before the filters apply, so that they do not change an id.
-    const id = unused(oneLine(textOf(unit.path)) || entry, ids);
-    const specs = unit.specs.filter(({ state }) => state === 'passed');
-    if (specs.length === 0) return [];
-    const test: Test = {
+    const id = unused(oneLine(textOf(path)) || entry, ids);
+    const specs = listed.filter(({ state }) => state === 'passed');
+    if (specs.length === 0) return undefined;
+    return {
       id: `${options.prefix}${id}`,
       // Many suites have a single top-level container.
-      group: `${options.prefix}${oneLine(textOf(unit.path.slice(0, -1))) || id}`,
+      group: `${options.prefix}${oneLine(textOf(path.slice(0, -1))) || id}`,
       start() {
         const { invocation, file } = launcher.prepare(
           flagsToSelect(specs, all, report.SuiteDescription),
@@ -84,8 +84,19 @@ async function testsOf(report: Report, launcher: Launcher, options: SuiteOptions
         };
       },
     };
-    return [test];
+  };
+  return units.sort(bySource).flatMap((unit) => {
+    const parent = testOf(unit);
+    const parts = partsOf(unit);
+    if (parts.length === 1) return parent ?? [];
+    // Many containers are Ordered only for a BeforeAll, and their specs pass alone.
+    return parts.flatMap((part) => testOf(part) ?? []).map((test) => ({ ...test, parent }));
   });
+}
+
+function partsOf({ specs }: Unit): Unit[] {
+  const byKey = new Map(specs.map(({ key, path }) => [key, path]));
+  return [...byKey].map(([key, path]) => ({ path, specs: specs.filter((one) => one.key === key) }));
 }
 
 /** Starts the Go test that calls RunSpecs, each time with a new report file. */
