@@ -47,7 +47,7 @@ beforeEach(async () => {
   });
   server = createServer(ours.server, (asked, response) => {
     heard.push(asked);
-    response.writeHead(200, { Warning: warnings, 'x-content-type-options': ['a', 'a'] }).end('{}');
+    response.writeHead(200, { Warning: warnings, 'X-Content-Type-Options': ['a', 'a'] }).end('{}');
   });
   server.on('upgrade', (asked: IncomingMessage, socket: Duplex, head: Buffer) => {
     heard.push(asked);
