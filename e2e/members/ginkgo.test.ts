@@ -11,7 +11,9 @@ const ginkgo = programsHere({ hasControllers: false }) && ginkgoHere();
 
 type Fault = { readonly id: string };
 type Ranked = Fault & { readonly evidence: string; readonly alike: readonly Fault[] };
-type Report = Record<'findings' | 'toReview', readonly Ranked[]> & { readonly survived: readonly Fault[] };
+type Report = Record<'findings' | 'toReview', readonly Ranked[]> & {
+  readonly survived: readonly Fault[];
+};
 
 it.runIf(ginkgo !== undefined)(
   "finds the bug that no spec asserts, blames no short wait, and spares the test's requests",

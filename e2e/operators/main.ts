@@ -9,7 +9,7 @@ const usage = `npm run trial:operators -- [NAME...]
 Runs \`corral try --kubernetes\` with controllers that have a mistake, and with the same ones mended.
 NAME is one of ${operators.map(({ name }) => name).join(', ')}; without any, all of them.
 
-Exit codes: 0 at most one mistake was not found, or none of those that were named; 1 more were not, a fixed
+Exit codes: 0 every mistake was found; 1 one was not, a fixed
 controller did not pass, a trial broke off, or kube-apiserver is missing; 2 usage.
 `;
 const missing =
@@ -26,6 +26,6 @@ process.exitCode = await runSeries({
   programs: operators,
   flags: ['--kubernetes'],
   obstacle: apiServer === undefined ? missing : undefined,
-  missedMax: { ofAll: 1, ofNamed: 0 },
+  missedMax: { ofAll: 0, ofNamed: 0 },
   failureCode: 1,
 });

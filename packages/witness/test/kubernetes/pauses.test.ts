@@ -9,6 +9,10 @@ import { KubernetesRun } from '../../src/kubernetes/run/run.js';
 import type { Question } from '../../src/kubernetes/run/run.js';
 
 const stepMs = 25;
+const stacks = ['Get', 'Update', 'Delete'].map((method) => [
+  'k8s.io/client-go/rest.(*Request).Do',
+  `client.${method}`,
+]);
 
 /** An operator that watches, in the process of its test. */
 async function begin(options: { pause?: Pause; failure?: Failure } = {}) {
@@ -17,7 +21,7 @@ async function begin(options: { pause?: Pause; failure?: Failure } = {}) {
   const look = () =>
     Promise.resolve({
       phase: test.phase,
-      stacks: test.isSending ? [['net/http.(*Client).do']] : [],
+      stacks: test.isSending ? stacks : [],
     });
   const run = new KubernetesRun(clock, { ...options, look });
   const questionOf = (method: string, path: string): Question => ({
@@ -58,6 +62,17 @@ it("holds the first write of the clean-up until the operator is quiet, and never
 
   expect([own.entry?.failure, hit.entry?.failure]).toEqual([undefined, 'refused']);
   expect([own, ...held].map(({ heldMs }) => heldMs)).toEqual([0, 300, 0]);
+});
+
+it('keeps the time at which a request ended, when its connection ends later', async () => {
+  const { run, test, send } = await begin();
+  const { entry } = await send('operator', 'PUT', 'pods/a');
+  test.phase = 'clean-up';
+  await send('test', 'DELETE', 'pods/a');
+
+  run.givenUp(entry!);
+
+  expect(entry).toMatchObject({ endedAt: 0 });
 });
 
 it('does not wait for an operator that the test has stopped', async () => {

@@ -1,4 +1,5 @@
 // Who sent a request, by the stacks of the test while the request is held.
+import { systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { readRequest } from '../../src/kubernetes/names/requests.js';
 import { Senders } from '../../src/kubernetes/run/senders.js';
@@ -22,7 +23,7 @@ const typed = (name: string): readonly string[] =>
 /** Each look shows the next of these stacks, and the last one from then on. */
 function sendersWith(...stacks: readonly (readonly string[])[]) {
   const looks = { count: 0 };
-  const senders = new Senders(() => {
+  const senders = new Senders(systemClock, () => {
     const stack = stacks[Math.min(looks.count, stacks.length - 1)] ?? [];
     looks.count += 1;
     return Promise.resolve({ phase: 'body', stacks: [stack] });
@@ -54,7 +55,9 @@ it.each([
 });
 
 it('knows nothing where the process does not answer', async () => {
-  expect(await new Senders(() => Promise.resolve(undefined)).originOf(pod('PUT'))).toEqual({});
+  expect(
+    await new Senders(systemClock, () => Promise.resolve(undefined)).originOf(pod('PUT')),
+  ).toEqual({});
 });
 
 it('looks again where the test may be waiting for its own last request', async () => {
@@ -63,6 +66,12 @@ it('looks again where the test may be waiting for its own last request', async (
   const origins = [await senders.originOf(pod('PUT')), await senders.originOf(pod('PUT'))];
 
   expect(origins.map(({ sender }) => sender)).toEqual(['test', 'operator']);
+});
+
+it('looks again where the stack of the test names no verb', async () => {
+  const { senders } = sendersWith(['net/http.(*Client).do'], ['time.Sleep']);
+
+  expect(await senders.originOf(pod('PUT'))).toMatchObject({ sender: 'operator' });
 });
 
 it('stops looking at the polling of a test, unless the operator reads the same', async () => {

@@ -43,11 +43,9 @@ export function casesOf(
   const sure = (numbered.at(-1) ?? []).filter((one) => ids.every((run) => run.has(idOf(one))));
   const all = sure.filter((one) => !isAside(one) && !isSetUp(one, sure));
   const shared = all.filter((one) => isInDoubt(one, sure, roles));
-  const lastWork = all.findLast((one) => one.verb !== 'delete' && one.sort !== 'event');
+  const cleanUpAt = cleanUpIn(runs.at(-1) ?? [], all, shared);
   // No check follows a fault in the clean-up.
-  const isCleanUp = (one: Request): boolean =>
-    one.phase === 'clean-up' ||
-    (shared.includes(one) && one.verb === 'delete' && one.at > (lastWork?.at ?? 0));
+  const isCleanUp = ({ at }: Request): boolean => at >= cleanUpAt;
   const requests = all.filter((one) => !isCleanUp(one));
   const kinds = kindsFor(all, shared.length > 0);
   const classes = kinds.flatMap((kind) => classesOf(kind, requests));
@@ -63,6 +61,19 @@ export function casesOf(
     races: races.flat(),
     shared: new Set(shared.map(({ name }) => name)),
   };
+}
+
+/** When the clean-up began. Where nobody tells the phases, it is the last deletes through a shared client. */
+function cleanUpIn(
+  run: readonly KubernetesSeen[],
+  requests: readonly Request[],
+  shared: readonly Request[],
+): number {
+  if (run.some(({ phase }) => phase !== undefined)) {
+    return run.find(({ phase }) => phase === 'clean-up')?.at ?? Infinity;
+  }
+  const lastWork = requests.findLast(({ verb, sort }) => verb !== 'delete' && sort !== 'event');
+  return shared.find(({ at }) => at > (lastWork?.at ?? Infinity))?.at ?? Infinity;
 }
 
 /** It came through a client that the test uses, too, and nothing tells who sent it. */

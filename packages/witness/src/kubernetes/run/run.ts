@@ -67,7 +67,7 @@ export class KubernetesRun extends Run {
     super(clock, kubectl, run);
     const { spares, look, pause, failure, isNoted = true } = run;
     this.#spares = (facts) => facts.sender === 'test' || spares?.(facts) === true;
-    this.#senders = look && new Senders(look);
+    this.#senders = look && new Senders(clock, look);
     const view = { seen: this.seen as unknown as KubernetesSeen[], now: () => this.elapsedMs };
     this.#pauses = new Pauses(clock, view, { pause, hasFault: failure !== undefined });
     this.#portsDueAt = isNoted && failure === undefined ? 0 : Infinity;
@@ -89,7 +89,8 @@ export class KubernetesRun extends Run {
 
   override givenUp(entry: Entry): void {
     super.givenUp(entry);
-    Object.assign(entry, { endedAt: this.elapsedMs });
+    // A held request hears of the end of its connection, too.
+    if (!('endedAt' in entry)) Object.assign(entry, { endedAt: this.elapsedMs });
   }
 
   override get isIdle(): boolean {

@@ -1,5 +1,6 @@
 // Who sent a request, where test and operator share one process and one client. Nothing on the wire tells them apart,
 // but the sender waits for its response: while the request is held, the stacks of the test show whether it is the one.
+import type { Clock } from '@corral/kit';
 import type { Asked, Verb } from '../names/requests.js';
 import type { Facts, Phase } from '../names/seen.js';
 
@@ -16,8 +17,9 @@ export type Origin = Pick<Facts, 'sender' | 'phase'>;
 
 /** After so many equal reads of the test, the next one is taken for its polling: each look pauses the process. */
 const pollsLeast = 3;
-/** The test may be waiting for another request of the same verb, which is soon over. */
-const looksMost = 3;
+/** The test may be waiting for another request, which is soon over. */
+const looksMost = 5;
+const betweenLooksMs = 20;
 
 const inClientGo = /client-go\/rest\.\(\*Request\)\./;
 const inHttp = /^net\/http\.\(\*Client\)\.do$/;
@@ -33,15 +35,17 @@ const methods: readonly (readonly [RegExp, Verb])[] = [
 ];
 
 export class Senders {
+  readonly #clock: Clock;
   readonly #look: Look;
   /** By target: how often the test has read it, or -Infinity once the operator has. */
   readonly #polls = new Map<string, number>();
   /** How many requests of each verb have come. */
   readonly #arrived = new Map<Verb, number>();
-  /** The last one of the test. */
-  #testAsked: Asked | undefined;
+  /** Of the test's last request. */
+  #testVerb: Verb | undefined;
 
-  constructor(look: Look) {
+  constructor(clock: Clock, look: Look) {
+    this.#clock = clock;
     this.#look = look;
   }
 
@@ -53,34 +57,40 @@ export class Senders {
     const polls = this.#polls.get(target) ?? 0;
     this.#arrived.set(verb, (this.#arrived.get(verb) ?? 0) + 1);
     const isPoll = isRead && polls >= pollsLeast;
-    const origin: Origin = isPoll ? { sender: 'test' } : await this.#inspect(verb);
-    if (origin.sender === 'test') this.#testAsked = asked;
+    const origin: Origin = isPoll ? { sender: 'test' } : await this.#inspect(verb, isRead);
+    if (origin.sender === 'test') this.#testVerb = verb;
     if (isRead && origin.sender !== undefined) {
       this.#polls.set(target, origin.sender === 'test' ? polls + 1 : -Infinity);
     }
     return origin;
   }
 
-  async #inspect(verb: Verb): Promise<Origin> {
+  async #inspect(verb: Verb, isRead: boolean): Promise<Origin> {
     for (let looks = 1; ; looks += 1) {
       const arrived = this.#arrived.get(verb);
-      const mayBeOther = looks === 1 && this.#testAsked?.verb === verb;
+      const mayBeOther = looks === 1 && this.#testVerb === verb;
       const activity = await this.#look();
       if (activity === undefined) return {};
       const { phase, stacks } = activity;
-      if (!stacks.some((stack) => waitsFor(verb, stack))) return { sender: 'operator', phase };
-      const isClear = !mayBeOther && arrived === this.#arrived.get(verb);
+      const awaited = stacks.map(awaitedIn);
+      const isSame = awaited.includes(verb);
+      // Tests hardly watch, and managers begin to while the test sends its first requests.
+      const mayBeSame = awaited.includes('any') && verb !== 'watch';
+      if (!isSame && !mayBeSame) return { sender: 'operator', phase };
+      // Reads go first, so that the test gets on where its stack names no verb.
+      const isClear = isSame ? !mayBeOther && arrived === this.#arrived.get(verb) : isRead;
       if (isClear || looks === looksMost) return { sender: 'test', phase };
+      if (!isSame) await this.#clock.sleep(betweenLooksMs);
     }
   }
 }
 
-function waitsFor(verb: Verb, stack: readonly string[]): boolean {
+/** The verb of the request for whose response this thread waits. */
+function awaitedIn(stack: readonly string[]): Verb | 'any' | undefined {
   const at = stack.findLastIndex((name) => inClientGo.test(name));
-  if (at === -1) return stack.some((name) => inHttp.test(name));
+  if (at === -1) return stack.some((name) => inHttp.test(name)) ? 'any' : undefined;
   const caller = stack[at + 1] ?? '';
-  if (caller.includes('client-go/discovery.')) return false;
+  if (caller.includes('client-go/discovery.')) return undefined;
   const method = caller.slice(caller.lastIndexOf('.') + 1);
-  const [, own = verb] = methods.find(([name]) => name.test(method)) ?? [];
-  return own === verb;
+  return methods.find(([name]) => name.test(method))?.[1] ?? 'any';
 }
