@@ -1,7 +1,7 @@
 // Which runner a command is.
 import { cargoRunner } from '../runners/cargo/runner.js';
-import { ginkgoRunner } from '../runners/ginkgo/runner.js';
-import { goRunner } from '../runners/go/runner.js';
+import { ginkgoRunner } from '../runners/go-commands/ginkgo.js';
+import { goRunner } from '../runners/go-commands/go-test.js';
 import { behindPackageScript } from '../runners/javascript/package-scripts.js';
 import { javascriptRunners } from '../runners/javascript/runners.js';
 import { mavenRunner } from '../runners/maven/runner.js';

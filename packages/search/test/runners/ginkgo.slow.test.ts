@@ -2,7 +2,15 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -153,6 +161,17 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
     expect(['r.json', 'r.xml'].filter((file) => existsSync(join(bench.cwd, file)))).toEqual([]);
   });
 
+  it('does not inspect a binary with the race detector', async () => {
+    const bench = workbenchIn({});
+    cpSync(binary, join(bench.cwd, 'race.test'));
+    // A real build with -race takes a minute. This is the name of the detector's runtime.
+    appendFileSync(join(bench.cwd, 'race.test'), 'ThreadSanitizer');
+
+    const test = named('cart adds', await list(['./race.test'], bench));
+
+    expect(test.start().inspector).toBeUndefined();
+  });
+
   it('passes a spec with programmatic focus', async () => {
     const bench = benchWith({ MODE: 'focused' });
 
@@ -207,7 +226,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
       '',
       {
         kind: 'timeout',
-        message: expect.stringMatching(/^A spec timeout occurred\n.*<int>: 3$/s),
+        message: expect.stringMatching(/^A spec timeout occurred\n.*<int>: 3$/s) as unknown,
         ...at('Eventually(ctx'),
       },
     ],
@@ -221,7 +240,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
       '',
       {
         kind: 'crash',
-        message: expect.stringMatching(/GinkgoRecover.*\n.*Expect\(4\)/),
+        message: expect.stringMatching(/GinkgoRecover.*\n.*Expect\(4\)/) as unknown,
         ...at('Expect(4)'),
       },
     ],

@@ -6,7 +6,7 @@ import { printedFailure } from '../../src/runners/ginkgo/failure.js';
 import { parseSuiteFlags } from '../../src/runners/ginkgo/flags.js';
 import { ProgressInspector } from '../../src/runners/ginkgo/inspector.js';
 import { unitsOf } from '../../src/runners/ginkgo/ordered.js';
-import { ginkgoRunner } from '../../src/runners/ginkgo/runner.js';
+import { ginkgoRunner } from '../../src/runners/go-commands/ginkgo.js';
 import { keyOf, textOf } from '../../src/runners/ginkgo/specs.js';
 import type { Spec } from '../../src/runners/ginkgo/specs.js';
 import { CannotList } from '../../src/runners/runner.js';
@@ -274,7 +274,7 @@ describe('a run without a report', () => {
       kind: 'crash',
       message: expect.stringMatching(
         /GinkgoRecover.*\nExpect\(manager.*\nlogged before: .*already in use$/,
-      ),
+      ) as unknown,
       file: 'a_test.go',
       line: 12,
     });

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { tellNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { goRunner } from '../../src/runners/go/runner.js';
+import { goRunner } from '../../src/runners/go-commands/go-test.js';
 import { CannotList } from '../../src/runners/runner.js';
 import type { Test, TestResult, Workbench } from '../../src/runners/runner.js';
 import { runAlone, workbenchIn } from './workbench.js';

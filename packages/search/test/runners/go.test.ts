@@ -1,7 +1,7 @@
 // Which commands the adapter for `go test` takes, and how it reads their filters.
 import { expect, it } from 'vitest';
 import { parseFilter } from '../../src/runners/go/filter.js';
-import { goRunner } from '../../src/runners/go/runner.js';
+import { goRunner } from '../../src/runners/go-commands/go-test.js';
 import { CannotList } from '../../src/runners/runner.js';
 import { workbenchIn } from './workbench.js';
 

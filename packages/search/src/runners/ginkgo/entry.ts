@@ -1,10 +1,10 @@
-// Which test of a binary may call RunSpecs, as far as its files tell.
+// What the files of a test binary tell: which test may call RunSpecs, and how it was built.
 import { createReadStream } from 'node:fs';
 import type { TestBinary } from '../go/build.js';
 import { testSourcesIn } from './packages.js';
 
 /** Go keeps the names of functions for stack traces, also in a stripped binary. Ginkgo 1 has no `/v2`. */
-const runSpecs = Buffer.from('github.com/onsi/ginkgo/v2.RunSpecs');
+const runSpecs = 'github.com/onsi/ginkgo/v2.RunSpecs';
 const usualName = /Suite|Ginkgo|Specs|Controllers?$|APIs?$|E2[Ee]/;
 
 export type Candidates = {
@@ -23,12 +23,17 @@ export async function candidatesOf(binary: TestBinary): Promise<Candidates> {
   return { names: tests.toSorted((a, b) => rank(a) - rank(b)), isFromSource: false };
 }
 
-export async function hasGinkgo(path: string): Promise<boolean> {
+export const hasGinkgo = (path: string): Promise<boolean> => contains(path, runSpecs);
+
+export const hasRaceDetector = (path: string): Promise<boolean> =>
+  contains(path, 'ThreadSanitizer');
+
+async function contains(path: string, text: string): Promise<boolean> {
   let tail: Buffer = Buffer.alloc(0);
   for await (const chunk of createReadStream(path, { highWaterMark: 1 << 20 })) {
     const bytes = Buffer.concat([tail, chunk as Buffer]);
-    if (bytes.includes(runSpecs)) return true;
-    tail = bytes.subarray(-runSpecs.length);
+    if (bytes.includes(text)) return true;
+    tail = bytes.subarray(-text.length);
   }
   return false;
 }

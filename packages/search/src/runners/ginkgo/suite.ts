@@ -6,7 +6,7 @@ import type { Filter } from '../go/filter.js';
 import { CannotList } from '../runner.js';
 import type { Exit, Invocation, Test, Workbench } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
-import { candidatesOf } from './entry.js';
+import { candidatesOf, hasRaceDetector } from './entry.js';
 import { parseSuiteFlags } from './flags.js';
 import type { SuiteFlags } from './flags.js';
 import { ProgressInspector } from './inspector.js';
@@ -63,6 +63,8 @@ async function testsOf(report: Report, launcher: Launcher, options: SuiteOptions
     return specsOf(shuffled);
   });
 
+  // Ginkgo's progress reports race with its own bookkeeping, for which the detector would fail the test.
+  const isInspectable = !(await hasRaceDetector(options.binary.path));
   const ids = new Set<string>();
   const testOf = ({ path, specs: listed }: Unit): Test | undefined => {
     // Numbered before the filters apply, so that they do not change an id.
@@ -79,7 +81,7 @@ async function testsOf(report: Report, launcher: Launcher, options: SuiteOptions
         );
         return {
           invocation,
-          inspector: new ProgressInspector(specs),
+          ...(isInspectable ? { inspector: new ProgressInspector(specs) } : {}),
           read: (exit) => resultOf(takeReport(file), exit, { entry, specs, source }),
         };
       },

@@ -4,14 +4,14 @@ import { join, relative } from 'node:path';
 import { buildBinaries } from '../go/build.js';
 import type { TestBinary } from '../go/build.js';
 import { listBinary } from '../go/prebuilt.js';
-import { testsOfAll } from '../go/runner.js';
+import { testsOfAll } from './go-test.js';
 import { CannotList } from '../runner.js';
 import type { Runner, Workbench } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
-import { isGinkgoRun, parseCommand } from './command.js';
-import type { Command } from './command.js';
-import { hasGinkgo } from './entry.js';
-import { dotted, moduleOf, packagesOf, testSourcesIn } from './packages.js';
+import { isGinkgoRun, parseCommand } from '../ginkgo/command.js';
+import type { Command } from '../ginkgo/command.js';
+import { hasGinkgo } from '../ginkgo/entry.js';
+import { dotted, moduleOf, packagesOf, testSourcesIn } from '../ginkgo/packages.js';
 
 export const ginkgoRunner: Runner = {
   name: 'ginkgo',

@@ -2,13 +2,13 @@
 import { findSuite } from '../ginkgo/suite.js';
 import { CannotList } from '../runner.js';
 import type { Runner, Test, Workbench } from '../runner.js';
-import { buildBinaries, isGoTest } from './build.js';
-import type { TestBinary } from './build.js';
-import { parseFilter } from './filter.js';
-import { parseFlags } from './flags.js';
-import { parseOutput } from './output.js';
-import { isTestBinary, listBinary } from './prebuilt.js';
-import { resultOf, subtestsOf } from './result.js';
+import { buildBinaries, isGoTest } from '../go/build.js';
+import type { TestBinary } from '../go/build.js';
+import { parseFilter } from '../go/filter.js';
+import { parseFlags } from '../go/flags.js';
+import { parseOutput } from '../go/output.js';
+import { isTestBinary, listBinary } from '../go/prebuilt.js';
+import { resultOf, subtestsOf } from '../go/result.js';
 
 export const goRunner: Runner = {
   name: 'go test',
