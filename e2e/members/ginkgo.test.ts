@@ -45,7 +45,7 @@ it.runIf(ginkgo !== undefined)(
     expect(report.toReview).toContainEqual(
       expect.objectContaining({
         evidence: 'short-wait',
-        assertion: expect.objectContaining({ file: 'operator_test.go', line: 51 }) as unknown,
+        assertion: expect.objectContaining({ file: 'operator_test.go', line: 49 }) as unknown,
       }),
     );
     const ranked = [...report.findings, ...report.toReview];

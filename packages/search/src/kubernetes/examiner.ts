@@ -1,16 +1,16 @@
 // Whether a fault has harmed an operator. Operators converge, so a failed check is not enough: the test may not have
 // waited. Nor is a passed one: the objects may have ended differently.
-import { settledMs } from '@corral/witness/kubernetes';
+import { isOfTest, settledMs } from '@corral/witness/kubernetes';
 import type { Roles } from '@corral/witness/kubernetes';
 import { assertionOf, placeOf } from '../findings/assertion.js';
 import { hasCrashedOutsideTest } from '../runners/output.js';
 import { hitOf, linesOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
-import type { Assessment, NextRun, Runs } from '../runs/examiner.js';
+import type { Assessment, Examiner, NextRun, Runs } from '../runs/examiner.js';
 import { differencesOf } from './differences.js';
 import type { ObjectDifference } from './differences.js';
 import { senderOf } from './sender.js';
-import { checkTimeOf, lateMsOf, quietMsOf, stepsOf } from './timeline.js';
+import { checkTimeOf, lateMsOf, quietMsOf, seenIn, stepsOf } from './timeline.js';
 
 /** Informers pause for up to 5 s after two errors, and operators often requeue after 5 s. */
 const patienceMs = 6_000;
@@ -23,7 +23,21 @@ const masking = 3;
 
 type Judged = Omit<Assessment, 'sender'>;
 
-export function assess(runs: Runs, roles: Roles): Assessment {
+export function examinerFor(roles: Roles): Examiner {
+  const known = new WeakMap<Attempt, Attempt>();
+  // The first baseline runs were made before anybody knew which client is the test's.
+  const withRoles = (run: Attempt): Attempt => {
+    const marked = known.get(run) ?? {
+      ...run,
+      seen: seenIn(run).map((one) => (isOfTest(roles, one) ? { ...one, isSpared: true } : one)),
+    };
+    known.set(run, marked);
+    return marked;
+  };
+  return { assess: (runs) => assess({ ...runs, baselines: runs.baselines.map(withRoles) }, roles) };
+}
+
+function assess(runs: Runs, roles: Roles): Assessment {
   const [first] = runs.faulted;
   const sender = runs.isNamed ? 'application' : senderOf(runs, roles);
   if (sender === 'test') return { sender, shown: first, differences: [] };

@@ -12,7 +12,7 @@ import {
 import type { KubernetesSeen, Roles } from '@corral/witness/kubernetes';
 import type { Attempt } from '../runs/attempt.js';
 import type { Protocol } from '../runs/protocol.js';
-import { assess } from './examiner.js';
+import { examinerFor } from './examiner.js';
 import { seenIn } from './timeline.js';
 
 /** By how often they expose a bug. Those that take seconds, and that libraries handle by themselves, come last. */
@@ -60,7 +60,7 @@ export function kubernetesProtocol({
         said: saidOf(roles, all, shared),
         spares,
         tierOf: (failure, request) => tierOf(failure, request, { shared, all }),
-        examiner: { assess: (runs) => assess(runs, roles) },
+        examiner: examinerFor(roles),
       };
     },
     unreachable: bypass,

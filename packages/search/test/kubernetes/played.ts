@@ -21,6 +21,7 @@ export class Play {
   readonly output: string[] = [];
   /** As under Ginkgo: requests have their sender and their phase. */
   isInspected = true;
+  hasOwnProcess = false;
   phase: 'body' | 'clean-up' = 'body';
   readonly phases: { phase: Phase; at: number }[] = [{ phase: 'body', at: 0 }];
   now = 0;
@@ -100,6 +101,7 @@ export class Play {
       key === '' ? [`${verb} ${kind.toLowerCase()}`] : [`${verb} ${kind.toLowerCase()} `, key];
     const keys = [{ from: `${kind}/${key}`, to: `${kind}/${key}\0` }];
     const at = (this.now += 10);
+    const isApart = this.hasOwnProcess && sender === 'operator';
     const request: KubernetesSeen = {
       ...{
         at,
@@ -111,12 +113,15 @@ export class Play {
         sort: 'write',
         answer: 'taken',
       },
-      caller: { name: 'a.test', program: 'a.test', agent: '', isTest: true },
+      caller: isApart
+        ? { name: 'operator', program: 'operator', agent: '', isTest: false }
+        : { name: 'a.test', program: 'a.test', agent: '', isTest: true },
       ...{ verb, resource: kind, class: `${verb} ${kind}`, isOfOne: true, isConditional: false },
       ...(this.isInspected && { sender, phase: this.phase, isSpared: sender === 'test' }),
       ...(verb !== 'watch' && { endedAt: at }),
       ...rest,
     };
+    if (this.options.spares?.(request) === true) Object.assign(request, { isSpared: true });
     const named = (namedBy(vocabulary ?? { paths: [key], words: [] }, [...this.seen, request]).at(
       -1,
     ) ?? request) as KubernetesSeen;

@@ -92,3 +92,20 @@ it('is a finding at once with --strict', async () => {
 
   expect(ranksOf(found)).toEqual({ findings: ['test-failed'], toReview: [] });
 });
+
+it('compares with the end of a test whose last step is a delete, where the operator has its own process', async () => {
+  const { found } = await searchOperator((play) => {
+    Object.assign(play, { isInspected: false, hasOwnProcess: true });
+    play.watch();
+    play.write('test', 'create', 'Order tea');
+    if (!play.write('operator', 'create', 'Claim a')) play.write('operator', 'create', 'Claim a');
+    play.write('test', 'delete', 'Order tea');
+    if (play.write('operator', 'delete', 'Claim a')) return;
+    play.now += 6_000;
+    play.fail('the claim is still there');
+  });
+
+  expect(found.findings.map(({ outcome }) => outcome.differences)).toMatchObject([
+    [{ object: 'Claim a', expected: '0', actual: '1' }],
+  ]);
+});

@@ -74,6 +74,15 @@ it('looks again where the stack of the test names no verb', async () => {
   expect(await senders.originOf(pod('PUT'))).toMatchObject({ sender: 'operator' });
 });
 
+it("is the operator's while the test is held in a request of the same verb, also of the same object", async () => {
+  const { senders } = sendersWith(typed('Get'));
+  for (let i = 0; i < 5; i += 1) await senders.originOf(pod('GET'));
+
+  void senders.whileHeld('get', new Promise(() => undefined));
+
+  expect(await senders.originOf(pod('GET'))).toMatchObject({ sender: 'operator' });
+});
+
 it('stops looking at the polling of a test, unless the operator reads the same', async () => {
   const looksFor = async (...stacks: readonly (readonly string[])[]): Promise<number> => {
     const { senders, looks } = sendersWith(...stacks);

@@ -83,8 +83,9 @@ export class KubernetesRun extends Run {
       this.#origins.set(question, isDirect ? { ...origin, sender: 'test' } : origin);
     }
     const facts = this.#factsOf(question, '');
-    if (isDirect || this.#spares(facts))
-      await this.#pauses.before(facts, sortOf(asked) === 'write');
+    if (!isDirect && !this.#spares(facts)) return;
+    const released = this.#pauses.before(facts, sortOf(asked) === 'write');
+    await (facts.sender === 'test' ? this.#senders?.whileHeld(asked.verb, released) : released);
   }
 
   override givenUp(entry: Entry): void {

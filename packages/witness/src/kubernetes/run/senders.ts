@@ -41,6 +41,8 @@ export class Senders {
   readonly #polls = new Map<string, number>();
   /** How many requests of each verb have come. */
   readonly #arrived = new Map<Verb, number>();
+  /** Requests of the test that wait for the end of a pause. */
+  readonly #held = new Set<{ readonly verb: Verb }>();
   /** Of the test's last request. */
   #testVerb: Verb | undefined;
 
@@ -56,7 +58,7 @@ export class Senders {
     const isRead = verb === 'get' || verb === 'list';
     const polls = this.#polls.get(target) ?? 0;
     this.#arrived.set(verb, (this.#arrived.get(verb) ?? 0) + 1);
-    const isPoll = isRead && polls >= pollsLeast;
+    const isPoll = isRead && polls >= pollsLeast && this.#held.size === 0;
     const origin: Origin = isPoll ? { sender: 'test' } : await this.#inspect(verb, isRead);
     if (origin.sender === 'test') this.#testVerb = verb;
     if (isRead && origin.sender !== undefined) {
@@ -65,7 +67,16 @@ export class Senders {
     return origin;
   }
 
+  /** The thread that waits for a held request of the test has not sent those that come meanwhile. */
+  async whileHeld(verb: Verb, released: Promise<void>): Promise<void> {
+    const request = { verb };
+    this.#held.add(request);
+    await released;
+    this.#held.delete(request);
+  }
+
   async #inspect(verb: Verb, isRead: boolean): Promise<Origin> {
+    const held = [...this.#held];
     for (let looks = 1; ; looks += 1) {
       const arrived = this.#arrived.get(verb);
       const mayBeOther = looks === 1 && this.#testVerb === verb;
@@ -73,6 +84,10 @@ export class Senders {
       if (activity === undefined) return {};
       const { phase, stacks } = activity;
       const awaited = stacks.map(awaitedIn);
+      for (const one of held) {
+        const at = awaited.indexOf(awaited.includes(one.verb) ? one.verb : 'any');
+        if (at !== -1) awaited.splice(at, 1);
+      }
       const isSame = awaited.includes(verb);
       // Tests hardly watch, and managers begin to while the test sends its first requests.
       const mayBeSame = awaited.includes('any') && verb !== 'watch';
