@@ -85,14 +85,15 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
       `
 Each test runs without a fault, and then once for each: a response is lost, a request is refused or overtaken, a
 lease expires, a watch ends, the leader dies, all members are down, or your process is killed (--kill).
-go test, pytest, unittest, node --test, vitest, jest, mocha, cargo test and Maven run one test at a time, also
-behind npm test; other commands run whole, unless --list names their tests.
+go test, Ginkgo, pytest, unittest, node --test, vitest, jest, mocha, cargo test and Maven run one test at a time,
+also behind npm test; other commands run whole, unless --list names their tests.
 Tests find the cluster by ETCD_ENDPOINTS, at localhost:2379 if that port is free, by --port or --env, or by
 starting etcd from PATH. Requests that only prepare or check a test may go to CORRAL_DIRECT_ENDPOINTS.
   corral try -- go test ./...
   corral try --port 4001 -- npm test
   corral try --env 'ETCD_ADDRESS={host}:{port}' -- pytest
-With --kubernetes, requests of an operator to its API server fail; its test may use CORRAL_DIRECT_KUBECONFIG.
+With --kubernetes, an operator's requests to its API server fail, and the objects are compared with those of runs
+without a fault. The tests have to start the operator, against envtest or the server in KUBECONFIG.
   corral try --kubernetes -- go test ./controllers/...
 Exit codes: 0 every fault was survived, or its error passed up to the test; 6 there are runs to review, or too
 little was tried; 9 a finding that corral-try.json does not have; 1 the tests do not pass, or reach no cluster.`,
