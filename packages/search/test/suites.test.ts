@@ -102,13 +102,13 @@ describe('the order', () => {
     expect(found.findings.map(({ outcome }) => outcome.shown.test)).toEqual(['a']);
   });
 
-  it('leaves the other subtests to their parent when two need their siblings', async () => {
+  it('leaves the other tests of an ordered group to their parent when two fail alone', async () => {
     const alone: PlayedTest = () => ({ requests: '', failure: {} });
 
-    const { runs } = await searchPlayed({ a: lock, 'a/1': alone, 'a/2': alone, 'a/3': alone });
+    const { runs } = await searchPlayed({ a: lock, 'a>1': alone, 'a>2': alone, 'a>3': alone });
 
-    expect(runs).toContain('a/2');
-    expect(runs).not.toContain('a/3');
+    expect(runs).toEqual(expect.arrayContaining(['a>2', 'a']));
+    expect(runs).not.toContain('a>3');
   });
 
   it('takes subtests in place of their test', async () => {

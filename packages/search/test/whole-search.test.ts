@@ -78,7 +78,7 @@ describe('a search that is called off', () => {
 
     expect(formsOf(found)).toEqual([
       'untested',
-      'No finding, but 1 failed run to review',
+      'No finding, but 1 run to review',
       'tests="3" failures="0" skipped="0" errors="1"',
     ]);
     expect(renderFindings(found, ['true'])).toContain(

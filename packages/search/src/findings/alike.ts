@@ -6,6 +6,8 @@ import { idOf } from '../runs/failure-id.js';
 import { assertionOf, placeOf } from './assertion.js';
 import type { Ranker } from './rank.js';
 
+const valueMost = 24;
+
 /** What a run has in common with others of its finding. */
 export type Symptoms = {
   readonly test: string | undefined;
@@ -38,15 +40,22 @@ export function areAlike(one: Symptoms, other: Symptoms): boolean {
 }
 
 export function symptomsOf(outcome: Outcome, ranker: Ranker): Symptoms {
-  const { shown, differences = [] } = outcome;
+  const { shown, verdict, differences = [] } = outcome;
   const { rank, evidence } = ranker(outcome);
   const major = differences.filter(({ isMinor }) => !isMinor);
-  const keys = (major.length > 0 ? major : differences).map(({ key }) => key).toSorted();
+  const telling = major.length > 0 ? major : differences;
+  // A long value is a message, which names the request that failed.
+  const keys = telling
+    .map(({ key, actual }) => (actual.length > valueMost ? key : `${key} ${masked(actual)}`))
+    .toSorted();
+  // Until it is proven, the application may just be late.
+  const isVague =
+    verdict !== 'broken' && rank === 'finding' && telling.every(({ isLagging }) => isLagging);
   const kind = rank === 'finding' ? rank : evidence;
   return {
     test: shown.test,
     assertion: isSilent(outcome) ? undefined : `${evidence}\n${assertionIn(outcome)}`,
-    data: keys.length === 0 ? undefined : [kind, ...new Set(keys)].join('\n'),
+    data: keys.length === 0 || isVague ? undefined : [kind, ...new Set(keys)].join('\n'),
   };
 }
 

@@ -36,7 +36,7 @@ function doubtIn(found: Findings, clear: number): string | undefined {
   const [problem] = problems;
   if (problem !== undefined) return `No verdict: the search broke off: ${problem.message}`;
   const open = faultsIn(toReview.filter(isFresh));
-  if (open > 0) return `No finding, but ${counted(open, 'failed run')} to review`;
+  if (open > 0) return `No finding, but ${counted(open, 'run')} to review`;
   if (clear === 0) return whyNothing(found);
   if (failsAlone && findings.length === 0) {
     return 'Your tests are flaky, and no order of requests explains that';

@@ -4,24 +4,53 @@ import type { Attempt } from '../runs/attempt.js';
 import type { Difference } from '../runs/examiner.js';
 import { objectsAt, wordsIn } from './objects.js';
 import type { Family, Fields } from './objects.js';
-import { checkTimeOf, sameTimeIn } from './timeline.js';
+import { checkTimeOf, sameTimeIn, stepsOf } from './timeline.js';
 
 export type ObjectDifference = Difference & {
   /** Time would not undo it: an object was created or deleted once too often. */
   readonly isSurplus: boolean;
 };
 
+const duration = /^"([\d.]+(h|m|s|ms|µs|ns))+"$/;
 const unset = '(not set)';
-const none: Omit<Family, 'kind'> = { alive: [], created: 0, deleted: 0, peak: 0 };
+const none: Omit<Family, 'kind'> = {
+  alive: [],
+  created: 0,
+  deleted: 0,
+  peak: 0,
+  hasHad: () => false,
+};
+
+export const duplicateSaid = 'The operator created more objects than it does without the fault.';
+
+export function isDuplicate({ isSurplus, isMinor }: ObjectDifference): boolean {
+  return isSurplus && !isMinor;
+}
 
 /** Undefined where the objects of the runs are not known. */
 export function differencesOf(
   run: Attempt,
   all: readonly Attempt[],
 ): readonly ObjectDifference[] | undefined {
-  const baselines = all.filter(({ changes }) => changes !== undefined);
-  if (run.changes === undefined || baselines.length === 0) return undefined;
-  const words = wordsIn(baselines);
+  const known = all.filter(({ changes }) => changes !== undefined);
+  const usual = known.filter(({ pause }) => pause === undefined);
+  if (run.changes === undefined || usual.length === 0) return undefined;
+  const words = wordsIn(usual);
+  // These have got further than the others. That masks no field, but a state that they have reached is no harm.
+  const paused = known.filter(
+    (one) => one.pause?.afterWrites === stepsOf(run) && stepsOf(one) >= stepsOf(run),
+  );
+  const others = paused.map((one) => compare(run, [one], words));
+  return compare(run, usual, words).filter(({ key, object }) =>
+    others.every((found) => found.some((one) => one.key === key && one.object === object)),
+  );
+}
+
+function compare(
+  run: Attempt,
+  baselines: readonly Attempt[],
+  words: ReadonlySet<string>,
+): readonly ObjectDifference[] {
   const actual = objectsAt(run, checkTimeOf(run), words);
   const usual = baselines.map((one) => objectsAt(one, sameTimeIn(one, run), words));
   // A test that failed midway may have left the operator time for what the baseline did later.
@@ -64,6 +93,7 @@ function surplusOf(actual: Objects, usual: readonly Objects[]): readonly Found[]
       actual: timesOf(actual[what]),
       isMinor,
       isSurplus: true,
+      isLagging: false,
     },
   ];
   // Deleting an object and creating it again is one way to recover. Two at once are not.
@@ -78,7 +108,18 @@ function stateOf(actual: Objects, usual: readonly Objects[], kind: string): read
   if (actual.alive.length !== count) {
     const key = actual.alive.length > count ? 'left over' : 'missing';
     const [expected, found] = [String(count), String(actual.alive.length)];
-    return [{ key, what: 'objects', expected, actual: found, isMinor: false, isSurplus: false }];
+    const isLagging = usual.some(({ peak }) => actual.alive.length <= peak);
+    return [
+      {
+        key,
+        what: 'objects',
+        expected,
+        actual: found,
+        isMinor: false,
+        isSurplus: false,
+        isLagging,
+      },
+    ];
   }
   if (count === 0 && actual.created > 0 && usual.every(({ created }) => created === 0)) {
     const created = {
@@ -86,16 +127,30 @@ function stateOf(actual: Objects, usual: readonly Objects[], kind: string): read
       expected: timesOf(0),
       actual: timesOf(actual.created),
     };
-    return [{ key: 'created too often', ...created, isMinor: true, isSurplus: true }];
+    return [
+      { key: 'created too often', ...created, isMinor: true, isSurplus: true, isLagging: false },
+    ];
   }
   const paths = new Set(
     [actual, ...usual].flatMap(({ alive }) => alive.flatMap((fields) => [...fields.keys()])),
   );
+  const usualPaths = new Set(
+    usual.flatMap(({ alive }) => alive.flatMap((fields) => [...fields.keys()])),
+  );
+  const listOf = (path: string): string | undefined => /^(status\..*?)\[\d+\]/.exec(path)?.[1];
+  const entryOf = (path: string): string => path.slice(0, path.indexOf(']') + 1);
+  const usualEntries = new Set([...usualPaths].map(entryOf));
+  const longer = new Set(
+    [...paths]
+      .filter((path) => !usualEntries.has(entryOf(path)))
+      .flatMap((path) => listOf(path) ?? []),
+  );
+  const isInLongerHistory = (path: string): boolean => longer.has(listOf(path) ?? '');
   return [...paths].toSorted().flatMap((path) => {
     const expected = agreed(usual.map(({ alive }) => valuesOf(path, alive)));
     const found = valuesOf(path, actual.alive);
     if (expected === undefined || expected === found) return [];
-    const isSecret = kind === 'Secret' && path.startsWith('data.');
+    const isSecret = kind === 'Secret' && /^(data\.|metadata\.annotations\.kubectl)/.test(path);
     const shown = (value: string, other = ''): string =>
       isSecret && value !== unset ? `(${other}secret)` : value;
     const values = { expected: shown(expected), actual: shown(found, 'another ') };
@@ -103,8 +158,12 @@ function stateOf(actual: Objects, usual: readonly Objects[], kind: string): read
       key: path,
       what: path,
       ...values,
-      isMinor: isMinor(path, expected, found),
+      isMinor: isInLongerHistory(path) || isMinor(path, expected, found),
       isSurplus: false,
+      isLagging: actual.alive.every((fields) => {
+        const value = fields.get(path);
+        return value === undefined || usual.some(({ hasHad }) => hasHad(path, value));
+      }),
     };
   });
 }
@@ -113,7 +172,10 @@ function stateOf(actual: Objects, usual: readonly Objects[], kind: string): read
 function isMinor(path: string, expected: string, actual: string): boolean {
   if (actual.includes(injectedMark) && !path.includes('[')) return false;
   if (/(message|reason)$/i.test(path)) return !actual.includes(injectedMark);
-  if (Number(actual) > (expected === unset ? 0 : Number(expected))) return true;
+  const numberIn = (value: string): number =>
+    value === unset ? 0 : Number(value.replaceAll('"', ''));
+  const isRecord = /^(status|metadata\.annotations)\./.test(path);
+  if (isRecord && (numberIn(actual) > numberIn(expected) || duration.test(actual))) return true;
   if (expected !== unset) return false;
   // A new entry in a list is a history, unless it is a condition that holds.
   if (path.includes('[')) return !(/conditions\[.*\]\.status$/.test(path) && actual === '"True"');

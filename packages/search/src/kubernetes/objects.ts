@@ -14,6 +14,8 @@ export type Family = {
   readonly deleted: number;
   /** The most that were there at once. */
   readonly peak: number;
+  /** Whether one of them has had this value at any time so far. */
+  readonly hasHad: (path: string, value: string) => boolean;
 };
 
 /** They record what happens, or belong to the server. */
@@ -49,38 +51,39 @@ export function objectsAt(
   const names = randomNamesIn(changes, words);
   const steady = (text: string): string =>
     text.replace(/[\p{L}\p{N}][\p{L}\p{N}-]*/gu, (one) => names.get(one) ?? one);
-  const families = new Map<
-    string,
-    Omit<Family, 'alive'> & { alive: Map<string, KubernetesObject> }
-  >();
-  for (const { type, object } of changes) {
-    const { kind, metadata } = object;
-    const { name, namespace = 'default' } = metadata;
-    const label = `${kind} ${names.get(name) ?? name}${namespace === 'default' ? '' : ` in ${steady(namespace)}`}`;
-    const before = families.get(label) ?? {
-      kind,
-      alive: new Map<string, KubernetesObject>(),
-      created: 0,
-      deleted: 0,
-      peak: 0,
-    };
-    const { alive } = before;
-    if (type === 'deleted') alive.delete(`${namespace}/${name}`);
-    else alive.set(`${namespace}/${name}`, object);
-    families.set(label, {
-      kind,
-      alive,
-      created: before.created + Number(type === 'created'),
-      deleted: before.deleted + Number(type === 'deleted'),
-      peak: Math.max(before.peak, alive.size),
-    });
+  const histories = new Map<string, ObjectChange[]>();
+  for (const change of changes) {
+    const { name, namespace = 'default' } = change.object.metadata;
+    const where = namespace === 'default' ? '' : ` in ${steady(namespace)}`;
+    const label = `${change.object.kind} ${names.get(name) ?? name}${where}`;
+    const history = histories.get(label) ?? [];
+    history.push(change);
+    histories.set(label, history);
   }
-  return new Map(
-    [...families].map(([label, { alive, ...counts }]) => [
-      label,
-      { ...counts, alive: [...alive.values()].map((object) => fieldsOf(object, steady)) },
-    ]),
-  );
+  return new Map([...histories].map(([label, history]) => [label, familyOf(history, steady)]));
+}
+
+function familyOf(history: readonly ObjectChange[], steady: (text: string) => string): Family {
+  const alive = new Map<string, KubernetesObject>();
+  let peak = 0;
+  for (const { type, object } of history) {
+    const id = `${object.metadata.namespace}/${object.metadata.name}`;
+    if (type === 'deleted') alive.delete(id);
+    else alive.set(id, object);
+    peak = Math.max(peak, alive.size);
+  }
+  let versions: readonly Fields[] | undefined;
+  return {
+    kind: history[0]?.object.kind ?? '',
+    alive: [...alive.values()].map((object) => fieldsOf(object, steady)),
+    created: history.filter(({ type }) => type === 'created').length,
+    deleted: history.filter(({ type }) => type === 'deleted').length,
+    peak,
+    hasHad(path, value) {
+      versions ??= history.map(({ object }) => fieldsOf(object, steady));
+      return versions.some((fields) => fields.get(path) === value);
+    },
+  };
 }
 
 const changeTimes = new WeakMap<Attempt, readonly number[]>();

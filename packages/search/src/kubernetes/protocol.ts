@@ -64,6 +64,10 @@ export function kubernetesProtocol({
       };
     },
     unreachable: bypass,
+    adviceOnPort: (port) =>
+      port === 8080
+        ? 'Metrics: metricsserver.Options{BindAddress: "0"} frees it in controller-runtime'
+        : undefined,
     shapeOf: (request) => (request as KubernetesSeen).class,
     unasked: (plain) => noOperator(plain.flatMap(seenIn), rolesIn(plain), operator),
   };

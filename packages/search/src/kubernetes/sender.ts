@@ -16,6 +16,7 @@ const logLine =
   /^\s*(\S+\.go:\d+: )?(\[?\d{4}[-/]\d\d[-/]\d\d|\d\d:\d\d:\d\d|[IWEF]\d{4} |\{"|time=|"(level|msg|ts|logger)"=|(\[[^\]]*\] )?\[?(ERROR|WARN|INFO|DEBUG)|\d\.\d+e\+\d+\s)/;
 /** Tests log, too. controller-runtime, the Java Operator SDK, kube-rs and Kopf name themselves. */
 const ofController = /reconcil|controller|event ?process|handler '/i;
+const testFile = /\S*(_test\.go|Test\.java|Test\b)/g;
 /** A response that is lost carries no text, so clients find their own. */
 const lostResponse = /INTERNAL_ERROR; received from peer|socket hang up/;
 
@@ -34,7 +35,7 @@ function senderIn(run: Attempt): Sender {
   const hasError = (text: string): boolean =>
     text.includes(injectedMark) || (isLost && lostResponse.test(text));
   const isLogged = linesOf(run).some(
-    (line) => hasError(line) && logLine.test(line) && ofController.test(line),
+    (line) => hasError(line) && logLine.test(line) && ofController.test(line.replace(testFile, '')),
   );
   // A status that the test prints may have it from the operator.
   if (isLogged || hasError(JSON.stringify(run.changes ?? []))) return 'application';

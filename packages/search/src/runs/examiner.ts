@@ -20,15 +20,20 @@ export type Runs = {
   readonly isStrict: boolean;
 };
 
-export type Assessment = {
+export type Assessment = Judgement & {
   /** Of the request that the fault hit. */
   readonly sender: 'application' | 'test' | 'unknown';
+};
+
+export type Judgement = {
   /** The run that shows the harm best. */
   readonly shown: Attempt;
   /** How its data differs from that of the baseline runs. */
   readonly differences: readonly Difference[];
   /** Undefined where there is no harm. */
   readonly harm?: { readonly evidence: HarmEvidence; readonly said: string } | undefined;
+  /** Where the first run has passed: how many runs with the fault show the harm. */
+  readonly sightings?: number;
   /** The run that would make it surer; undefined when none would. */
   readonly next?: NextRun | undefined;
 };
@@ -62,4 +67,6 @@ export type Difference = {
   readonly actual: string;
   /** A correct application may cause it, as a counter of its retries. */
   readonly isMinor: boolean;
+  /** The data passes through this state without a fault, too, so the application may just be late. */
+  readonly isLagging: boolean;
 };

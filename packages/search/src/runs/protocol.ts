@@ -14,6 +14,8 @@ export interface Protocol {
   unasked(plain: readonly Attempt[]): Error;
   /** What to do when no request arrives at all; undefined where `unasked` says it. */
   readonly unreachable?: { readonly said: string; readonly remedies: readonly Remedy[] };
+  /** How tests get rid of a fixed port that many have. */
+  adviceOnPort?(port: number): string | undefined;
   /** The same for like requests of all tests. Default: by the beginnings of their keys. */
   shapeOf?(request: Seen): string;
   /** Without it and without an examiner, every failed run is a finding. */

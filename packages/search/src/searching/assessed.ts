@@ -38,10 +38,10 @@ export function assessedOutcome(subject: Subject, trial: Trial, wishes: Wishes):
   const outcome = judgedAnew(trial.outcome, subject.plain);
   const assessment = assessmentOf(subject, trial, wishes);
   if (assessment === undefined) return outcome;
-  const { next, ...rest } = assessment;
-  if (outcome.failed > 0 || assessment.harm === undefined) return { ...outcome, ...rest };
-  // The test has passed. Each run with the fault shows the differences, and no baseline run does.
-  const tries = 1 + trial.repeats.length;
-  const counts = { failed: tries, tries, plainFailed: 0, plainTries: subject.references.length };
+  const { next, sightings = 0, ...rest } = assessment;
+  if (outcome.failed > 0 || rest.harm === undefined) return { ...outcome, ...rest };
+  // The first run has passed, and no baseline run shows the harm.
+  const plainTries = subject.references.length;
+  const counts = { failed: sightings, tries: 1 + trial.repeats.length, plainFailed: 0, plainTries };
   return { ...outcome, ...rest, ...counts, verdict: next === undefined ? 'broken' : 'unclear' };
 }

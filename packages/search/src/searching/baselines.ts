@@ -88,11 +88,12 @@ function splitIntoSubtests({ wishes, plan }: Session, subject: Subject, run: Att
 }
 
 /** A subtest that needs its siblings is searched as a part of its parent. */
-function restoreParent({ wishes, plan }: Session, { parent }: Subject): void {
+function restoreParent({ wishes, plan }: Session, { parent, test: own }: Subject): void {
   if (parent === undefined) return;
   if (plan.subjects.some(({ test }) => test === parent)) {
-    // This is the second one, so the others would only fail alone, too, and perhaps by a long timeout.
-    for (const one of plan.waiting.filter((other) => other.parent === parent)) plan.remove(one);
+    // The second of tests that are known to depend on each other: the rest would fail, too, perhaps by a long timeout.
+    const rest = own?.parent === parent ? plan.waiting.filter((one) => one.parent === parent) : [];
+    for (const one of rest) plan.remove(one);
   } else plan.add([Object.assign(new Subject(parent, wishes.protocol), { isUndivided: true })]);
 }
 

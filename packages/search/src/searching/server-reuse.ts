@@ -24,7 +24,7 @@ export async function unlessReuseHarms(
       ? undefined
       : await session.run(stage, subject, { ...order, needsNewServer: true });
   if (onNew?.code !== 0) {
-    subject.addBaseline(failed);
+    if (again !== failed) subject.addBaseline(failed);
     return again;
   }
   subject.needsNewServer = true;

@@ -29,8 +29,8 @@ export type Order = {
   readonly limitMs?: number;
 };
 
-/** A pause lasts up to twice its quiet time. */
-const pauseFactor = 2;
+/** A pause may last this much longer than its quiet time. */
+const overtimeMs = 6_000;
 /** When so many tests have needed a new server, the others get one without being tried on a reused one. */
 const newServersLeast = 2;
 
@@ -62,8 +62,7 @@ export class Session {
     const { result, hadCompany } = await this.#turns.share(work);
     const [port] = result?.fixedPorts ?? [];
     if (result?.hasOwnServer === true || port !== undefined) {
-      if (port !== undefined && !this.isSerial && this.wishes.jobs > 1)
-        this.wishes.say(oneJobFor(port));
+      if (port !== undefined && !this.isSerial) this.#sayWhyOneJob(port);
       this.#isSerial = true;
       if (hadCompany) return this.#turns.alone(work);
     }
@@ -110,6 +109,13 @@ export class Session {
       one.harm === undefined ? usual(one) : rankingBy(one.harm.evidence, one.harm.said);
   }
 
+  #sayWhyOneJob(port: number): void {
+    const { jobs, protocol, say } = this.wishes;
+    const advice = protocol.adviceOnPort?.(port);
+    if (jobs > 1)
+      say(`one job at a time: the tests listen on port ${port}${advice ? `; ${advice}` : ''}\n`);
+  }
+
   async #runNow(stage: Stage, subject: Subject, order: Order): Promise<Attempt | undefined> {
     const { deadline } = this;
     const { failure, pause, limitMs = this.wishes.limitMs ?? subject.limitMs } = order;
@@ -127,7 +133,7 @@ export class Session {
       spares: subject.choice?.spares,
       pause,
       needsNewServer: order.needsNewServer ?? subject.needsNewServer,
-      limitMs: limitMs + pauseFactor * (pause?.quietMs ?? 0),
+      limitMs: limitMs + (pause === undefined ? 0 : pause.quietMs + overtimeMs),
       signal: deadline.signal,
     });
     if (deadline.signal.aborted) return undefined;
@@ -152,14 +158,6 @@ export class Session {
 function codeOf({ code, isHung }: Ran, result: TestResult | undefined): number {
   if (result?.status === 'skipped' && !isHung) return 0;
   return code === 0 && result?.status === 'failed' ? 1 : code;
-}
-
-function oneJobFor(port: number): string {
-  const hint =
-    port === 8080
-      ? ' (Metrics: metricsserver.Options{BindAddress: "0"} turns off that of controller-runtime)'
-      : '';
-  return `one job at a time: the tests listen on port ${port}${hint}\n`;
 }
 
 export function nameOf({ test }: Subject): string {

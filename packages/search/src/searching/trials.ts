@@ -71,10 +71,15 @@ export async function confirmTrial(
   const before = repeats.length;
   await examine(session, stage, { subject, trial, isAlone: true }, () => true);
   if (outcome.failed > 0) {
-    const { harm } = assessmentOf(subject, trial, session.wishes) ?? {};
+    const { harm, next } = assessmentOf(subject, trial, session.wishes) ?? {};
     const isToReview = harm !== undefined && rankingBy(harm.evidence, '').rank !== 'finding';
     // Its proof can wait for time that is left.
     if (isToReview && repeats.length > before) return;
+    if (next !== undefined) {
+      // The runs that it asks for do not come about.
+      trial.isConfirmed = true;
+      return;
+    }
     trial.outcome = await confirm(
       outcome,
       async (failure) => {

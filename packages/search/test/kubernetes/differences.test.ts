@@ -80,6 +80,9 @@ it.each([
 });
 
 it.each([
+  ['a counter in a string', { attempts: '1' }, { attempts: '2' }],
+  ['a duration', { took: '0s' }, { took: '1.5s' }],
+  ['a history', { history: [{ was: 'Ok' }] }, { history: [{ was: 'Failed' }, { was: 'Ok' }] }],
   ['a counter', { attempts: 1 }, { attempts: 2 }],
   ['a time of the last error', {}, { failedAt: '2026-12-26T10:00:00Z' }],
   [
@@ -211,6 +214,72 @@ it.each<[string, (play: Play, isHit: boolean) => void]>([
   expect([verdictOf(found), found.survived.length]).toEqual(['survived', 1]);
 });
 
+const phase = (play: Play, name: string): void =>
+  void play.write('operator', 'update', 'Order tea', { status: { phase: name } });
+
+it.each<[string, (play: Play, isHit: boolean) => void, object]>([
+  [
+    'a spec that has grown twice',
+    (play, isHit) =>
+      void play.write('operator', 'update', 'Order tea', { spec: { replicas: isHit ? 4 : 3 } }),
+    { findings: ['changed-state'] },
+  ],
+  [
+    'a wrong field that the baseline changes when it is made to wait',
+    (play, isHit) => phase(play, isHit ? 'Failed' : play.options.pause ? 'Done' : 'Running'),
+    { findings: ['changed-state'] },
+  ],
+  [
+    'a duplicate that fails to come once',
+    (play, isHit) => {
+      invoice(play, 'create', 1);
+      if (isHit && play.number !== 5) invoice(play, 'create', 2);
+    },
+    { findings: ['duplicate'] },
+  ],
+  [
+    'a wrong field in a test that cannot be made to wait',
+    (play, isHit) => {
+      Object.assign(play, { read: () => undefined, cleanUp: () => undefined });
+      phase(play, isHit ? 'Failed' : 'Done');
+    },
+    { toReview: ['short-wait'] },
+  ],
+  [
+    'a repeat that fails',
+    (play, isHit) => {
+      if (isHit && play.number > 4) play.fail('no order');
+      if (isHit) invoice(play, 'create', 2);
+      invoice(play, 'create', 1);
+    },
+    { toReview: ['unexplained'] },
+  ],
+])('is not survived: %s', async (_, after, ranks) => {
+  const { found } = await searchWith(after);
+
+  expect(ranksOf(found)).toEqual({ findings: [], toReview: [], ...ranks });
+});
+
+it('does not add a late operator to the finding of a stuck one', async () => {
+  const { found } = await searchOperator((play) => {
+    play.watch();
+    play.write('test', 'create', 'Order tea');
+    const [failed] = ['Claim a', 'Volume a'].filter(
+      (one) => !play.write('operator', 'create', one),
+    );
+    if (failed !== undefined) play.write('operator', 'create', failed);
+    const isLate = failed === 'Volume a' && play.options.pause?.quietMs !== 6_000;
+    play.write('operator', 'create', 'Status a', {
+      phase: failed === 'Claim a' ? 'Failed' : isLate ? 'Pending' : 'Done',
+    });
+    play.read();
+    play.cleanUp('Order tea');
+  });
+
+  expect(found.findings.map(({ alike }) => alike)).not.toContainEqual([expect.anything()]);
+  expect(found.survived.map(({ failure }) => failure.name)).toContain('create volume a');
+});
+
 it('takes no time for quiet in which the test may have stopped its manager', async () => {
   const script = (play: Play): void => {
     play.watch();
@@ -235,7 +304,9 @@ it('proves the same difference once, whichever fault causes it', async () => {
       (one) => !play.write('operator', 'create', one),
     );
     for (const one of hasFailed) play.write('operator', 'create', one);
-    play.write('operator', 'update', 'Order tea', { status: { lastError: hasFailed.join() } });
+    play.write('operator', 'update', 'Order tea', {
+      status: { lastError: hasFailed.map((one) => `the server has refused ${one}`).join() },
+    });
     play.read();
     play.cleanUp('Order tea');
   });

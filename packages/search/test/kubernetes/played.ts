@@ -24,6 +24,7 @@ export class Play {
   hasOwnProcess = false;
   phase: 'body' | 'clean-up' = 'body';
   readonly phases: { phase: Phase; at: number }[] = [{ phase: 'body', at: 0 }];
+  logAt = 0;
   now = 0;
   failure: TestFailure | undefined;
   extra: Partial<Attempt> = {};
@@ -165,7 +166,7 @@ export async function searchOperator(
       ...(failure && { failure }),
       phases,
     });
-    const output = play.output.map((text) => ({ at: 0, text }));
+    const output = play.output.map((text) => ({ at: play.logAt, text }));
     const ended = { from: 0, code: failure ? 1 : 0, isHung: false, lengthMs: now + 10, output };
     return Promise.resolve({
       protocol: 'kubernetes',

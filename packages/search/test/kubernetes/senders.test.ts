@@ -39,6 +39,13 @@ it.each([
 it.each<[string, (play: Play) => void]>([
   ['a retry, as in Eventually or by fabric8', retry],
   [
+    'a test that logs it from a file of a controller',
+    (play) => {
+      play.output.push(`E1225 18:00:00.1 1 order_controller_test.go:42] "retrying" err="${error}"`);
+      retry(play);
+    },
+  ],
+  [
     'a test that logs the error',
     (play) => {
       play.output.push(`2026-12-25T18:00:00Z INFO clean-up failed: ${error}`);
@@ -63,7 +70,7 @@ it.each([{}, { isStrict: true }])(
   'is to review where the test fails and nobody shows the error: %j',
   async (wishes) => {
     const { found } = await searchWith((play) => {
-      play.now += 10_000;
+      play.now += 40_000;
       play.fail('there is no pod');
     }, wishes);
 
@@ -113,7 +120,7 @@ it('is no success when more was left out than tried', async () => {
 it('keeps the run that shows whose request it is, where that exposes a bug', async () => {
   const { found } = await searchWith((play) => {
     play.output.push(`E1225 18:00:00.1 1 controller.go:3] "Reconciler error" err="${error}"`);
-    play.now += 10_000;
+    play.now += 40_000;
     play.fail(`the status says: ${error}`);
   });
 

@@ -29,11 +29,11 @@ it('is a finding when the operator stays stuck while the test is made to wait', 
   });
 
   expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
-  expect(runs).toContain('update order tea#1=refused, 6000 ms');
+  expect(runs).toContain('update order tea#1=refused, 32000 ms');
   const report = renderFindings(found, ['./a.test']);
   expect(report).toContain('at order_test.go:7');
   expect(report).toContain('Order tea\n    - status.phase: "Done"\n    + status.phase: (not set)');
-  expect(report).toContain('no object changed for 6 s');
+  expect(report).toContain('no object changed for 32 s');
   expect(report).toMatch(
     /\[body\]\n.*<- the fault\n +40 ms {2}the test fails\n +50 ms {2}\[clean-up\]\n.*delete order tea/s,
   );
@@ -68,7 +68,7 @@ it('is to review when the test cannot be made to wait', async () => {
 });
 
 it('does not make a test wait that waits long enough by itself', async () => {
-  const { found, runs } = await searchOperator((play) => ordering(play, undefined, 10_000));
+  const { found, runs } = await searchOperator((play) => ordering(play, undefined, 40_000));
 
   expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
   expect(runs.join()).not.toContain('ms');
@@ -101,11 +101,55 @@ it('compares with the end of a test whose last step is a delete, where the opera
     if (!play.write('operator', 'create', 'Claim a')) play.write('operator', 'create', 'Claim a');
     play.write('test', 'delete', 'Order tea');
     if (play.write('operator', 'delete', 'Claim a')) return;
-    play.now += 6_000;
+    play.now += 40_000;
     play.fail('the claim is still there');
   });
 
   expect(found.findings.map(({ outcome }) => outcome.differences)).toMatchObject([
     [{ object: 'Claim a', expected: '0', actual: '1' }],
   ]);
+});
+
+it('gives an operator that has not retried the time of a long requeue', async () => {
+  const { found } = await searchOperator((play) => {
+    const isLong = (play.options.pause?.quietMs ?? 0) > 30_000;
+    ordering(play, isLong ? retry(play) : undefined, 10_000);
+  });
+
+  expect(ranksOf(found)).toEqual({ findings: [], toReview: ['short-wait'] });
+});
+
+it('is to review when the pause alone fails the test, which expects a transient state', async () => {
+  const { found } = await searchOperator((play) => {
+    play.watch();
+    play.write('test', 'create', 'Order tea');
+    let isSeen = play.write('operator', 'update', 'Order tea', { status: { phase: 'Running' } });
+    play.read(() => {
+      const status = { phase: 'Done', after: play.options.failure?.kind };
+      play.write('operator', 'update', 'Order tea', { status });
+      isSeen = false;
+    });
+    if (!isSeen) play.fail('it is not running');
+  });
+
+  expect(ranksOf(found)).toEqual({ findings: [], toReview: ['short-wait'] });
+});
+
+it('is to review when the operator keeps failing with an error that the test provokes', async () => {
+  const { found } = await searchOperator((play) => {
+    ordering(play, undefined, 40_000);
+    play.logAt = play.failure === undefined ? 0 : 20_000;
+    play.output.push('ERROR Reconciler error {"error": "the mock has no lease"}');
+  });
+
+  expect(ranksOf(found)).toEqual({ findings: [], toReview: ['unexplained'] });
+});
+
+it('is a finding when the operator stops at the error', async () => {
+  const { found } = await searchOperator((play) => {
+    ordering(play, undefined, 10_000);
+    if (play.failure !== undefined) play.seen[0] = { ...play.seen[0]!, endedAt: 50 };
+  });
+
+  expect(ranksOf(found)).toEqual({ findings: ['crashed'], toReview: [] });
 });

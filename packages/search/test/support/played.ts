@@ -95,11 +95,15 @@ export async function searchPlayed(
   return { found, runs, said, width: underWay.most };
 }
 
-/** `a/b` is a subtest of `a`, and `x.b` is in the group `x`. */
+/** `a/b` is a subtest of `a`, `a>b` is listed in its place, and `x.b` is in the group `x`. */
 function runnerOf(ids: readonly string[]): Runner {
+  const parents = new Map<string, Test>();
+  const parentOf = (id: string): Test | undefined =>
+    parents.set(id, parents.get(id) ?? testOf(id)).get(id);
   const testOf = (id: string): Test => ({
     id,
     group: id.split('.')[0] ?? '',
+    parent: id.includes('>') ? parentOf(id.split('>')[0] ?? '') : undefined,
     start: () => ({
       invocation: { words: [id] },
       read: ({ lines }) => ({
@@ -108,7 +112,9 @@ function runnerOf(ids: readonly string[]): Runner {
       }),
     }),
   });
-  const listed = ids.filter((id) => !id.includes('/')).map(testOf);
+  const listed = ids
+    .filter((id) => !id.includes('/') && !ids.some((one) => one.startsWith(`${id}>`)))
+    .map(testOf);
   return { name: 'played', recognizes: () => true, list: () => Promise.resolve(listed) };
 }
 

@@ -90,6 +90,6 @@ it('stops looking at the polling of a test, unless the operator reads the same',
     return looks.count;
   };
 
-  expect(await looksFor(typed('Get'))).toBeLessThan(10);
+  expect(await looksFor(typed('Get'))).toBeLessThan(25);
   expect(await looksFor(['time.Sleep'], typed('Get'))).toBeGreaterThanOrEqual(50);
 });

@@ -44,7 +44,7 @@ export function casesOf(
   const all = sure.filter((one) => !isAside(one) && !isSetUp(one, sure));
   const shared = all.filter((one) => isInDoubt(one, sure, roles));
   const cleanUpAt = cleanUpIn(runs.at(-1) ?? [], all, shared);
-  // No check follows a fault in the clean-up.
+  // Few checks follow a fault in the clean-up.
   const isCleanUp = ({ at }: Request): boolean => at >= cleanUpAt;
   const requests = all.filter((one) => !isCleanUp(one));
   const kinds = kindsFor(all, shared.length > 0);

@@ -37,10 +37,14 @@ export function watchesEndIn(seen: readonly KubernetesSeen[]): number {
 export function isOfInformer(request: KubernetesSeen, seen: readonly KubernetesSeen[]): boolean {
   const { verb, resource, at, caller } = request;
   if (verb !== 'list') return verb === 'watch';
-  const watch = seen.find(
-    (one) => one.sort === 'watch' && one.resource === resource && one.caller.name === caller.name,
+  const alike = seen.filter(
+    (one) => one.resource === resource && one.caller.name === caller.name && one.isSpared !== true,
   );
-  return watch !== undefined && watch.at > at;
+  const watch = alike.find(({ sort }) => sort === 'watch');
+  if (watch === undefined || watch.at < at) return false;
+  // Only the last list that got through fills the cache: an earlier one may be the test's.
+  const later = alike.filter((one) => one.verb === 'list' && one.at > at && one.at < watch.at);
+  return later.length <= (request.failure === undefined ? 0 : 1);
 }
 
 /** The applied writes that are known to be the test's. They are its steps, and the same in each run. */

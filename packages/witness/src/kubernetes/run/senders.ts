@@ -17,6 +17,8 @@ export type Origin = Pick<Facts, 'sender' | 'phase'>;
 
 /** After so many equal reads of the test, the next one is taken for its polling: each look pauses the process. */
 const pollsLeast = 3;
+/** Now and then it is checked all the same, since the operator may begin to read that object. */
+const pollsPerLook = 8;
 /** The test may be waiting for another request, which is soon over. */
 const looksMost = 5;
 const betweenLooksMs = 20;
@@ -58,7 +60,8 @@ export class Senders {
     const isRead = verb === 'get' || verb === 'list';
     const polls = this.#polls.get(target) ?? 0;
     this.#arrived.set(verb, (this.#arrived.get(verb) ?? 0) + 1);
-    const isPoll = isRead && polls >= pollsLeast && this.#held.size === 0;
+    const isPoll =
+      isRead && polls >= pollsLeast && polls % pollsPerLook !== 0 && this.#held.size === 0;
     const origin: Origin = isPoll ? { sender: 'test' } : await this.#inspect(verb, isRead);
     if (origin.sender === 'test') this.#testVerb = verb;
     if (isRead && origin.sender !== undefined) {
