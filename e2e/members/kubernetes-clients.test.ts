@@ -46,7 +46,6 @@ describe.runIf(isHere)('corral run --kubernetes', () => {
     const { code, stdout, stderr } = await corralIn(folder, [...run, '--', ...command]);
 
     expect(code, stderr).toBe(0);
-    expect(stderr).not.toContain('no request reached');
     const seen = JSON.parse(stdout) as Record<'expired' | 'reallyExpired', Watched>;
     const closed = { code: 1000, protocol: 'x' };
     const hit = { hit: { request: expect.stringContaining('watch configmaps') as unknown } };
@@ -72,5 +71,27 @@ describe.runIf(isHere)('corral run --kubernetes', () => {
     expect([code, stdout]).toEqual([1, 'passed\n']);
     expect(stderr).toContain("no request reached Corral's API server");
     expect(stderr).toContain('DownloadBinaryAssets');
+  });
+
+  it('--fault fails where only the first run sends requests', async () => {
+    const cached = `
+      if (fs.existsSync('cached')) process.exit();
+      fs.writeFileSync('cached', '');
+      const { cluster } = JSON.parse(fs.readFileSync(process.env.KUBECONFIG)).clusters[0];
+      const ca = atob(cluster['certificate-authority-data']);
+      https.get(cluster.server + '/version', { ca }, () => process.exit());`;
+    const words = [...run, '--repeat', '2', '--fault', 'kill n1', '--', 'node', '-e', cached];
+
+    const { code, stderr } = await corralIn(newFolder(), words);
+
+    expect(code, stderr).toBe(1);
+    expect(stderr).toContain("only earlier runs sent requests to Corral's API server");
+  });
+
+  it('says nothing of requests without --fault', async () => {
+    const { code, stderr } = await corralIn(newFolder(), [...run, '--', 'true']);
+
+    expect(code, stderr).toBe(0);
+    expect(stderr).not.toContain('no request reached');
   });
 });

@@ -43,7 +43,7 @@ export class KubernetesWitness {
     return this.#run.seen;
   }
 
-  /** A request of any kind has come to any of its ports, in any run. */
+  /** Since `begin`, a request of any kind has come to any of its ports. */
   get isReached(): boolean {
     return this.#isReached;
   }
@@ -64,6 +64,7 @@ export class KubernetesWitness {
    */
   async begin(run: KubernetesRunOptions = {}): Promise<void> {
     this.#run = new KubernetesRun(this.#clock, run);
+    this.#isReached = false;
     for (const front of this.#fronts) front.clear();
     await Promise.all([...this.#fronts].flatMap((front) => [front.drained(), front.listen()]));
   }

@@ -345,11 +345,12 @@ describe('repeated headers pass unchanged in both directions', () => {
   });
 });
 
-it('knows whether any request has come, in any run', async () => {
+it('knows whether any request has come in the current run', async () => {
   expect(witness.isReached).toBe(false);
 
   await once(request(new URL('/version', url), { ca, agent: false }).end(), 'response');
-  await witness.begin();
-
   expect(witness.isReached).toBe(true);
+
+  await witness.begin();
+  expect(witness.isReached).toBe(false);
 });

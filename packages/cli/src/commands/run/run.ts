@@ -79,8 +79,7 @@ export async function runCommand(
     const warning = look && new UnreachedWarning(look, context);
     const stage = { cluster, command, flags, context, corral, around, warning };
     const code = await runAll(stage, faults, { repeat, seed }).finally(() => warning?.conclude());
-    // Without a fault, a command that failed has a better explanation of its own.
-    const isOfInterest = faults.length > 0 ? code !== interrupted : code === 0;
+    const isOfInterest = faults.length > 0 && code !== interrupted;
     if (isOfInterest && flags.quiet !== true) warnOfBypass(around, context);
     return code;
   } finally {

@@ -13,6 +13,12 @@ import { startTestbed } from './testbed.js';
 const returnLimitMs = 60_000;
 /** Only a search knows which processes it may kill. */
 const kinds = failureKinds.kubernetes.filter((kind) => !kind.startsWith('killed-'));
+const stopped =
+  "only earlier runs sent requests to Corral's API server, so no fault could reach this one. Its tests may not have run.";
+const uncached = [
+  'run Gradle with --rerun after the test task, or it skips tests that are up to date',
+  'run go test with -count=1, or it prints cached results',
+] as const;
 
 export async function surroundWithKubernetes(
   cluster: Cluster,
@@ -28,14 +34,17 @@ export async function surroundWithKubernetes(
     await testbed[Symbol.asyncDispose]();
     throw error;
   });
+  let wasReached = false;
   return {
     variables: { ...testbed.variables, ...(front && { CORRAL_API_URL: `${front.url}api/v1` }) },
     bypassed() {
       if (testbed.witness.isReached) return undefined;
+      if (wasReached) return new ClusterError('E_FAILED', stopped, { remedies: uncached });
       const message = `no request reached Corral's API server, so no fault can reach the tests. ${bypass.said}`;
       return new ClusterError('E_FAILED', message, { remedies: bypass.remedies });
     },
     async reset() {
+      wasReached ||= testbed.witness.isReached;
       await requests.forget();
       await cluster.heal();
       await cluster.waitFor.healthy({ within: returnLimitMs });
