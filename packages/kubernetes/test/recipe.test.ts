@@ -38,6 +38,7 @@ it("tells apart other flags, issuers and Kubernetes' variables", () => {
     keyOf([]),
     keyOf(['--feature-gates=A=true']),
     keyOf(['--feature-gates=A=false']),
+    keyOf(['--runtime-config=api/all=true']),
     keyOf(['--service-account-issuer=https://a.test']),
     keyOf(['--service-account-issuer=https://b.test']),
     keyOf([], { variables: { KUBE_FEATURE_A: 'true' } }),

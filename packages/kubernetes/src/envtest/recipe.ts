@@ -10,7 +10,7 @@ import type { Question } from './messages.js';
 const needsNewServer = [
   /^(audit|requestheader|proxy-client|encryption|oidc|peer|tracing|egress)-/,
   /^etcd-(cafile|certfile|keyfile|servers-overrides)$/,
-  /-webhook-|-config(-file)?$/,
+  /-webhook-|(?<!^runtime)-config(-file)?$/,
   /^(log-file|log-dir|debug-socket-path|service-account-signing-endpoint|tls-sni-cert-key)$/,
 ];
 /** The front and the store take their place. */
