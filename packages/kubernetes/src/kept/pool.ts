@@ -6,6 +6,8 @@ import type { KeptOptions, Recipe } from './kept-server.js';
 
 /** Each takes some 300 MB. */
 const idleMax = 2;
+/** A single failure may be due to a busy machine. */
+const failuresMax = 2;
 
 export class Pool {
   readonly #options: KeptOptions & { readonly log: ChangeLog };
@@ -14,8 +16,8 @@ export class Pool {
   /** The longest idle first. Each with its boot or reset, which never rejects. */
   readonly #idle = new Map<KeptServer, Promise<void>>();
   readonly #stopping = new Set<Promise<unknown>>();
-  /** Keys of recipes with which no server came up. */
-  readonly #unfit = new Set<string>();
+  /** By the key of a recipe: how many new servers in a row did not come up. */
+  readonly #failures = new Map<string, number>();
   #count = 0;
   #isClosed = false;
 
@@ -29,7 +31,8 @@ export class Pool {
    */
   async lease(recipe: Recipe, cwd: string, gone: AbortSignal): Promise<KeptServer | undefined> {
     const isGone = (): boolean => gone.aborted;
-    while (!this.#isClosed && !this.#unfit.has(recipe.key) && !isGone()) {
+    const failures = (): number => this.#failures.get(recipe.key) ?? 0;
+    while (!this.#isClosed && failures() < failuresMax && !isGone()) {
       const fitting = [...this.#servers].filter(
         (one) => this.#idle.has(one) && one.key === recipe.key,
       );
@@ -46,9 +49,10 @@ export class Pool {
           return undefined;
         }
         await server.prepareFor(cwd);
+        this.#failures.delete(recipe.key);
         return server;
       } catch {
-        if (idle === undefined) this.#unfit.add(recipe.key);
+        if (idle === undefined) this.#failures.set(recipe.key, failures() + 1);
         this.#stop(server);
       }
     }

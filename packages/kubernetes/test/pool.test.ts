@@ -1,0 +1,32 @@
+// When the pool gives up on the flags of a suite.
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { KeptServer } from '../src/kept/kept-server.js';
+import { Pool } from '../src/kept/pool.js';
+
+/** Whether each of three leases gets a server, where the first resets of new servers fail as given. */
+async function leasesWith(failures: readonly boolean[]): Promise<boolean[]> {
+  onTestFinished(() => void vi.restoreAllMocks());
+  const left = [...failures];
+  vi.spyOn(KeptServer.prototype, 'boot').mockResolvedValue();
+  vi.spyOn(KeptServer.prototype, 'stop').mockResolvedValue();
+  vi.spyOn(KeptServer.prototype, 'prepareFor').mockImplementation(() =>
+    left.shift() === true ? Promise.reject(new Error('timeout')) : Promise.resolve(),
+  );
+  const options = { folder: 'unused', store: { delete: () => Promise.resolve() } };
+  const pool = new Pool(options as unknown as ConstructorParameters<typeof Pool>[0]);
+  const recipe = { key: 'a', flags: [], variables: {} };
+  const leases = [];
+  for (let i = 0; i < 3; i += 1) {
+    leases.push(await pool.lease(recipe, '.', new AbortController().signal));
+  }
+  await pool.close();
+  return leases.map((server) => server !== undefined);
+}
+
+it('boots another server after a single failure', async () => {
+  expect(await leasesWith([true, false, true])).toEqual([true, true, true]);
+});
+
+it('gives up after two failures in a row', async () => {
+  expect(await leasesWith([true, true])).toEqual([false, false, false]);
+});
