@@ -10,8 +10,14 @@ export type Audited = {
   /** Undefined for discovery and health checks. */
   readonly resource?: string | undefined;
   readonly name?: string | undefined;
+  /** The path and the query. */
+  readonly uri?: string;
 };
-type Line = { readonly verb: string; readonly objectRef?: Omit<Audited, 'verb'> };
+type Line = {
+  readonly verb: string;
+  readonly requestURI: string;
+  readonly objectRef?: Pick<Audited, 'resource' | 'name'>;
+};
 
 const policy = {
   apiVersion: 'audit.k8s.io/v1',
@@ -54,8 +60,8 @@ export class AuditLog {
     // The server may be writing the last line.
     const lines = (await readFile(this.#log, 'utf8')).split('\n').slice(0, -1);
     return lines.map((line) => {
-      const { verb, objectRef } = JSON.parse(line) as Line;
-      return { verb, resource: objectRef?.resource, name: objectRef?.name };
+      const { verb, requestURI, objectRef } = JSON.parse(line) as Line;
+      return { verb, resource: objectRef?.resource, name: objectRef?.name, uri: requestURI };
     });
   }
 }

@@ -2,27 +2,43 @@
 // that exist. Only the requests tell them from those that a test creates first thing.
 import type { Audited } from './audit-log.js';
 
+const crds = 'customresourcedefinitions';
+
 /**
- * envtest waits for the default namespace, then reads and writes one CRD after the other, then polls discovery. A CRD
- * that is written after that does not count: an update would not undo all of it.
+ * envtest waits for the default namespace, then reads and writes one CRD after the other, then polls the discovery of
+ * their groups. A CRD that is written after that does not count: an update would not undo all of it.
  */
 export function installedBy(requests: readonly Audited[]): ReadonlySet<string> {
-  const names = new Set<string>();
-  let isStart = true;
-  let read: string | undefined;
-  for (const { verb, resource, name } of requests) {
-    if (resource !== 'customresourcedefinitions') {
-      const isWaiting = resource === undefined || (resource === 'namespaces' && verb === 'get');
-      isStart &&= names.size === 0 && isWaiting;
-    } else if (verb === 'get') {
-      read = name;
-    } else if (isStart && read !== undefined && (verb === 'create' || verb === 'update')) {
-      names.add(read);
-      read = undefined;
-    } else {
-      isStart = false;
-      if (name !== undefined && verb !== 'watch' && verb !== 'list') names.delete(name);
-    }
+  const { names, rest } = firstWritesOf(requests);
+  const polled = /^\/apis\/([^/?]+)\/[^/?]+(?:\?|$)/.exec(rest[0]?.uri ?? '')?.[1];
+  if (![...names].some((name) => name.slice(name.indexOf('.') + 1) === polled)) return new Set();
+  for (const { verb, resource, name = '' } of rest) {
+    if (resource === crds && !/^(get|list|watch)$/.test(verb)) names.delete(name);
   }
   return names;
+}
+
+/** The CRDs that are read and written before any other work, and the requests after the last of those writes. */
+export function firstWritesOf(requests: readonly Audited[]): {
+  readonly names: Set<string>;
+  readonly rest: readonly Audited[];
+} {
+  const names = new Set<string>();
+  let read: string | undefined;
+  let end = 0;
+  for (const [i, { verb, resource, name }] of requests.entries()) {
+    if (resource !== crds) {
+      const isWaiting = resource === undefined || (resource === 'namespaces' && verb === 'get');
+      if (names.size > 0 || !isWaiting) break;
+    } else if (verb === 'get') {
+      read = name;
+    } else if (read !== undefined && (verb === 'create' || verb === 'update')) {
+      names.add(read);
+      read = undefined;
+      end = i + 1;
+    } else {
+      break;
+    }
+  }
+  return { names, rest: requests.slice(end) };
 }

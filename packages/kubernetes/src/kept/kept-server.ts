@@ -22,7 +22,7 @@ import type { Secrets } from '../control-plane/secrets.js';
 import { AuditLog } from './audit-log.js';
 import { awaitAdmission, awaitCaches } from './caches.js';
 import { backdateCrds } from './crd-age.js';
-import { installedBy } from './installed-crds.js';
+import { firstWritesOf, installedBy } from './installed-crds.js';
 
 export type Recipe = {
   /** Equal for starts that one server can serve. */
@@ -97,8 +97,9 @@ export class KeptServer {
     const waiting = { clock: systemClock, what: 'a ready API server', timeoutMs: bootMs, signal };
     await poll(() => isReady().catch(() => undefined), waiting);
     this.#baseline = await Baseline.of(store, this.prefix);
+    // A CRD may be established before envtest polls discovery.
     const isWanted = async (name: string): Promise<boolean> =>
-      installedBy(await this.#audit.read()).has(name);
+      firstWritesOf(await this.#audit.read()).names.has(name);
     backdateCrds(store, this.prefix, { isWanted, signal }).catch(() => this.spoil());
   }
 
