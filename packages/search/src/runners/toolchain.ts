@@ -8,14 +8,17 @@ export type Place = { readonly file?: string; readonly line?: number };
 const linesAtEachEnd = 15;
 
 /** Throws CannotList with the step's output, such as a compiler's errors. */
-export function requireSuccess(step: string, { code, lines }: Exit): void {
-  if (code === 0) return;
+export function requireSuccess(step: string, exit: Exit): void {
+  if (exit.code !== 0) throw new CannotList(failureOf(step, exit));
+}
+
+export function failureOf(step: string, { code, lines }: Exit): string {
   // Some programs begin with the reason, and others end with it.
   const shown =
     lines.length <= 2 * linesAtEachEnd
       ? lines
       : [...lines.slice(0, linesAtEachEnd), '...', ...lines.slice(-linesAtEachEnd)];
-  throw new CannotList([`${step} exited with ${code}:`, ...shown].join('\n'));
+  return [`${step} exited with ${code}:`, ...shown].join('\n');
 }
 
 /** An absolute path becomes relative to the user's directory if it is below it. */

@@ -183,7 +183,8 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
   });
 
   it.each(['own-focus', 'own-report'])('claims nothing of a suite with its %s', async (MODE) => {
-    await expect(list([binary], benchWith({ MODE }))).rejects.toThrow(
+    expect(idsOf(await list([binary], benchWith({ MODE })))).toEqual(['TestPlain', 'TestShop']);
+    await expect(list([binary, '-test.run=Shop'], benchWith({ MODE }))).rejects.toThrow(
       'TestShop gives RunSpecs a configuration that overrides',
     );
     expect(await resultOf('cart loop 1', MODE)).toEqual({ status: 'not-run' });
@@ -370,6 +371,23 @@ ${specs}`;
     expect(idsOf(tests)).toEqual(['a: one', 'a: two', 'b.TestPlain', 'e2e: one']);
     expect((await runAlone(named('e2e: one', tests), bench)).result.status).toBe('passed');
   });
+
+  it.each(['go test -vet=off ./...', 'ginkgo -r --vet=off'])(
+    '%s keeps a suite that cannot be listed as one Go test',
+    async (command) => {
+      const failing = suiteWith('').replace('RunSpecs(', 't.Fatal("no cluster"); RunSpecs(');
+      const bench = workbenchIn(
+        { 'a/a_test.go': suiteWith('var _ = It("one", say)'), 'e2e/e2e_test.go': failing },
+        ginkgo?.env,
+      );
+
+      const tests = await list(command.split(' '), bench);
+
+      expect(idsOf(tests)).toEqual(['a: one', 'e2e.TestIt']);
+      const { result } = await runAlone(named('e2e.TestIt', tests), bench);
+      expect(result.failure?.message).toBe('no cluster');
+    },
+  );
 
   it('ginkgo -r passes filters and arguments only to the suites, and skips what tags exclude', async () => {
     const bench = project();

@@ -5,7 +5,7 @@ import type { TestBinary } from '../go/build.js';
 import type { Filter } from '../go/filter.js';
 import { CannotList } from '../runner.js';
 import type { Exit, Invocation, Test, Workbench } from '../runner.js';
-import { requireSuccess } from '../toolchain.js';
+import { failureOf } from '../toolchain.js';
 import { candidatesOf, hasRaceDetector } from './entry.js';
 import { parseSuiteFlags } from './flags.js';
 import type { SuiteFlags } from './flags.js';
@@ -31,6 +31,9 @@ export type Suite = {
   readonly entry: string;
   readonly tests: readonly Test[];
 };
+
+/** The suite cannot be listed, but the Go test that runs it can still be run as a whole. */
+export class CannotListSuite extends CannotList {}
 
 /** A focus that no spec has. */
 const nothing = '^$';
@@ -150,8 +153,13 @@ class Launcher {
 }
 
 function refusal(entry: string, exit: Exit): CannotList {
-  requireSuccess(`Ginkgo's dry run of ${entry}`, exit);
-  return new CannotList(
+  if (exit.code !== 0) {
+    const message = failureOf(`Ginkgo's dry run of ${entry}`, exit);
+    // A mistake on the command line fails every suite, however it is run.
+    const isUsage = exit.lines.some((line) => line.includes('Syntax Error Parsing Label Filter'));
+    return isUsage ? new CannotList(message) : new CannotListSuite(message);
+  }
+  return new CannotListSuite(
     `${entry} gives RunSpecs a configuration that overrides -ginkgo.focus or -ginkgo.json-report`,
   );
 }

@@ -1,5 +1,5 @@
 // `go test` and its prebuilt binaries: each test is one run of its package's binary.
-import { findSuite } from '../ginkgo/suite.js';
+import { CannotListSuite, findSuite } from '../ginkgo/suite.js';
 import { CannotList } from '../runner.js';
 import type { Runner, Test, Workbench } from '../runner.js';
 import { buildBinaries, isGoTest } from '../go/build.js';
@@ -30,15 +30,20 @@ export async function testsOfAll(
 ): Promise<Test[]> {
   const tests: Test[] = [];
   for (const binary of binaries) {
-    tests.push(
-      ...(await testsOf(binary, binaries.length > 1 ? `${binary.name || '.'}: ` : '', bench)),
-    );
+    tests.push(...(await testsOf(binary, binaries.length > 1, bench)));
   }
   return tests;
 }
 
-/** The specs of a Ginkgo suite, with `prefix` before their ids, take the place of the test that runs them. */
-async function testsOf(binary: TestBinary, prefix: string, bench: Workbench): Promise<Test[]> {
+/**
+ * The specs of a Ginkgo suite take the place of the test that runs them. If they cannot be listed, that test stays, unless
+ * it is all that the command runs.
+ */
+async function testsOf(
+  binary: TestBinary,
+  isOneOfMany: boolean,
+  bench: Workbench,
+): Promise<Test[]> {
   const { cwd } = bench;
   const { run, skip, kept } = parseFlags(binary.args);
   const filter = parseFilter({ run, skip });
@@ -62,12 +67,18 @@ async function testsOf(binary: TestBinary, prefix: string, bench: Workbench): Pr
     }),
   });
 
-  const suite = await findSuite({ binary, filter, args: kept, prefix }, bench);
-  return binary.tests
-    .filter(({ name }) => filter.selects(name))
-    .flatMap(({ name, file }) =>
-      name === suite?.entry
-        ? suite.tests
-        : [testNamed(name, [binary.name, file].filter(Boolean).join('/'))],
-    );
+  const selected = binary.tests.filter(({ name }) => filter.selects(name));
+  const prefix = isOneOfMany ? `${binary.name || '.'}: ` : '';
+  const suite = await findSuite({ binary, filter, args: kept, prefix }, bench).catch(
+    (error: unknown) => {
+      if (error instanceof CannotListSuite && (isOneOfMany || selected.length > 1))
+        return undefined;
+      throw error;
+    },
+  );
+  return selected.flatMap(({ name, file }) =>
+    name === suite?.entry
+      ? suite.tests
+      : [testNamed(name, [binary.name, file].filter(Boolean).join('/'))],
+  );
 }
