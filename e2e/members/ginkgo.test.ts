@@ -25,8 +25,14 @@ it.runIf(ginkgo !== undefined)(
     vi.stubEnv('METRICS_PORT', String(port));
 
     const { code, stdout, stderr } = await corralIn(folder, [
-      ...['try', '--kubernetes', '--jobs', '4', '-o', 'json'],
-      ...['--', './suite.test'],
+      'try',
+      '--kubernetes',
+      '--jobs',
+      '4',
+      '-o',
+      'json',
+      '--',
+      './suite.test',
     ]);
 
     const report = JSON.parse(stdout) as Report;

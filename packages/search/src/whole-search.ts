@@ -43,7 +43,7 @@ async function searchUntil(
   const contact = new FirstContact(stage, {
     protocol,
     say,
-    silenceMs: wishes.silenceMs ?? silenceMs,
+    silenceMs: wishes.silenceMs ?? protocol.silenceMs ?? silenceMs,
   });
   let { runner, tests } = await listTests(wishes, { stage, contact, deadline, scratch });
   for (;;) {

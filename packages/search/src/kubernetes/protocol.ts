@@ -64,6 +64,8 @@ export function kubernetesProtocol({
       };
     },
     unreachable: bypass,
+    // An API server has to boot first.
+    silenceMs: 30_000,
     adviceOnPort: (port) =>
       port === 8080
         ? 'Metrics: metricsserver.Options{BindAddress: "0"} frees it in controller-runtime'

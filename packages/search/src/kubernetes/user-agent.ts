@@ -14,11 +14,14 @@ const lines: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** `words` are the names of the runner and of the command, which tell the language. */
-export function userAgentAdvice(words: readonly string[]): readonly [string, string] {
+export function userAgentAdvice(words: readonly string[]): readonly string[] {
   const [, line = inGo] =
     lines.find(([programs]) => programs.test(words.slice(0, 2).join(' '))) ?? [];
   return [
     "To tell the operator's requests from the test's, give its client a user agent of its own:",
     line,
+    ...(words.some((word) => /^--?race$/.test(word))
+      ? ['Or drop -race: then Ginkgo tells Corral who sent each request.']
+      : []),
   ];
 }

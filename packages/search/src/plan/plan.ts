@@ -9,6 +9,7 @@ export type Target = { readonly subject: Subject; readonly planned: Planned };
 
 /** How many tiers a fault falls back when the number of tries doubles: of its shape, and in its test. */
 const repeatCost = { shape: 1.5, test: 1 };
+const promisingTier = 3;
 
 export class Plan {
   /** All tests, in the order in which they were listed. */
@@ -82,6 +83,14 @@ export class Plan {
       this.#best(free, (target) => this.#isOwnCase(target)) ??
       this.#best(free, (target) => target.planned.depth === 'case' && this.#isNew(target))
     );
+  }
+
+  /** The best promising fault of a shape that no test has had. */
+  nextNovel(isFree: (subject: Subject) => boolean): Target | undefined {
+    return this.#best(this.subjects.filter(isFree), (target) => {
+      const { tier, shape } = target.planned;
+      return this.#isOwnCase(target) && tier <= promisingTier && !this.#shapes.has(shape);
+    });
   }
 
   /** For time that is left. */

@@ -104,12 +104,18 @@ export function judgedAnew(outcome: Outcome, { tries, failed }: PlainRuns): Outc
 }
 
 /** The test has passed, and the harm shows in the data alone. */
-export function isSilent({ shown, differences = [] }: Outcome): boolean {
+export function isSilent({
+  shown,
+  differences = [],
+}: Pick<Outcome, 'shown' | 'differences'>): boolean {
   return shown.code === 0 && differences.length > 0;
 }
 
 /** The runs speak for the failure as the cause, and are too few to prove it. One end in many does not. */
-export function isSuspect(counts: Counts): boolean {
+export function isSuspect(counts: Counts & Pick<Outcome, 'shown' | 'differences'>): boolean {
+  // One passed run that was merely behind the others.
+  const isBehind = isSilent(counts) && counts.differences?.every(({ isLagging }) => isLagging);
+  if (isBehind === true && counts.failed === 1) return false;
   if (counts.plainFailed > 0) return chanceOf(counts) <= hopeless.chance;
   return counts.failed > 1 || (counts.failed === 1 && counts.tries < hopeless.tries);
 }

@@ -14,6 +14,8 @@ export interface Protocol {
   unasked(plain: readonly Attempt[]): Error;
   /** What to do when no request arrives at all; undefined where `unasked` says it. */
   readonly unreachable?: { readonly said: string; readonly remedies: readonly Remedy[] };
+  /** How long tests may run without a request before they are taken to look elsewhere; default: as for etcd. */
+  readonly silenceMs?: number;
   /** How tests get rid of a fixed port that many have. */
   adviceOnPort?(port: number): string | undefined;
   /** The same for like requests of all tests. Default: by the beginnings of their keys. */

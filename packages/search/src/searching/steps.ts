@@ -14,6 +14,7 @@ export type Step =
 const lookahead = { tests: 3, ms: 20_000 };
 /** Until every test has had a fault, proofs get this part of the time, and in the end the rest. */
 const proofs = { part: 1 / 4, lastPart: 1 / 6 };
+const runsPerTest = 3;
 
 /** `isFree` is false for the tests that other jobs are at. `provingMs` is the time that proofs have taken. */
 export function nextStep(
@@ -38,6 +39,7 @@ export function nextStep(
     urgent ??
     (isEarly ? baseline() : undefined) ??
     (session.wishes.only.length > 0 ? undefined : fault(plan.firstFault(isFree))) ??
+    (hasCostlyBaselines(session) ? fault(plan.nextNovel(isFree)) : undefined) ??
     baseline() ??
     findings[0] ??
     fault(plan.nextCase(isFree)) ??
@@ -45,6 +47,23 @@ export function nextStep(
     // Whoever has a bug to fix wants to hear of it now.
     (hasFinding ? undefined : fault(plan.nextExtra(isFree)))
   );
+}
+
+/**
+ * An examiner compares runs, so each new test takes about three runs for its first fault. Where the time is too short for
+ * all tests, those runs get a third of it, and the rest goes to faults of which no test has had the like.
+ */
+function hasCostlyBaselines({ plan, deadline }: Session): boolean {
+  const compared = plan.subjects.filter(
+    ({ choice, trials }) => choice?.examiner && trials.length > 0,
+  );
+  const sum = (of: (subject: Subject) => number): number =>
+    compared.reduce((total, one) => total + of(one), 0);
+  const baselines = sum(({ references }) => references.length);
+  const runMs = sum(({ usualMs }) => usualMs) / Math.max(1, compared.length);
+  const isShort =
+    plan.waiting.length * runsPerTest * runMs > (deadline.timeMs - deadline.spentMs) / 2;
+  return isShort && baselines * (runsPerTest - 1) > sum(({ trials }) => trials.length);
 }
 
 /** Failed runs that need more runs, one for each assertion; those of a kind that nothing has proven come first. */

@@ -104,20 +104,22 @@ export class Play {
     const at = (this.now += 10);
     const isApart = this.hasOwnProcess && sender === 'operator';
     const request: KubernetesSeen = {
-      ...{
-        at,
-        text: parts.join(''),
-        name: '',
-        count: 0,
-        parts,
-        keys,
-        sort: 'write',
-        answer: 'taken',
-      },
+      at,
+      text: parts.join(''),
+      name: '',
+      count: 0,
+      parts,
+      keys,
+      sort: 'write',
+      answer: 'taken',
       caller: isApart
         ? { name: 'operator', program: 'operator', agent: '', isTest: false }
         : { name: 'a.test', program: 'a.test', agent: '', isTest: true },
-      ...{ verb, resource: kind, class: `${verb} ${kind}`, isOfOne: true, isConditional: false },
+      verb,
+      resource: kind,
+      class: `${verb} ${kind}`,
+      isOfOne: true,
+      isConditional: false,
       ...(this.isInspected && { sender, phase: this.phase, isSpared: sender === 'test' }),
       ...(verb !== 'watch' && { endedAt: at }),
       ...rest,
@@ -148,7 +150,11 @@ export type Searched = {
 /** Only the faults of `kinds` at writes are tried. */
 export async function searchOperator(
   script: (play: Play) => void,
-  { kinds = ['refused'], ...wishes }: Partial<WholeSearch> & { kinds?: readonly string[] } = {},
+  {
+    kinds = ['refused'],
+    tests = ['orders'],
+    ...wishes
+  }: Partial<WholeSearch> & { kinds?: readonly string[]; tests?: readonly string[] } = {},
 ): Promise<Searched> {
   const runs: string[] = [];
   const results = new Map<string, TestResult>();
@@ -184,7 +190,7 @@ export async function searchOperator(
   const runner: Runner = {
     name: 'played',
     recognizes: () => true,
-    list: () => Promise.resolve([{ id: 'orders', group: '', start }]),
+    list: () => Promise.resolve(tests.map((id) => ({ id, group: '', start }))),
   };
   const protocol = kubernetesProtocol({ operator: undefined });
   const found = await searchWhole({
@@ -200,7 +206,11 @@ export async function searchOperator(
     },
     open: () => Promise.resolve({ run }),
     suite: { command: ['./a.test'], cwd: '/', env: {}, runner },
-    ...{ jobs: 1, only: [], timeMs: Infinity, limitMs: undefined, kill: undefined },
+    jobs: 1,
+    only: [],
+    timeMs: Infinity,
+    limitMs: undefined,
+    kill: undefined,
     accepted: new Set(),
     signal: new AbortController().signal,
     say: (text) => void (said += text),

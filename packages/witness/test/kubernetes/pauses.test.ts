@@ -27,7 +27,11 @@ async function begin(options: { pause?: Pause; failure?: Failure } = {}) {
   const questionOf = (method: string, path: string): Question => ({
     asked: readRequest(method, `/api/v1/namespaces/default/${path}`)!,
     connection: { url: '', ports: { client: 0, ours: 0 }, onGone: () => undefined },
-    ...{ token: undefined, user: undefined, agent: 'go', isDirect: false, isConditional: false },
+    token: undefined,
+    user: undefined,
+    agent: 'go',
+    isDirect: false,
+    isConditional: false,
     changeObject: () => Promise.resolve(),
   });
   /** Gives how long the request was held. */

@@ -1,4 +1,5 @@
-// What a search finds out by itself about a suite: whether its runs can share an API server, and a machine.
+// What a search finds out by itself about a suite: whether its runs can share an API server and a machine, and where its
+// time is best spent.
 import { expect, it } from 'vitest';
 import { verdictOf } from '../../src/index.js';
 import { searchOperator } from './played.js';
@@ -55,4 +56,43 @@ it('runs one job at a time where the manager listens on a fixed port, and says w
   expect(fixed).toContain('one job at a time: the tests listen on port 8080');
   expect(fixed).not.toContain('side by side');
   expect(free).toContain('jobs side by side');
+});
+
+it.each([
+  ['too short for all tests, new kinds of faults come before more tests', 60_000, true],
+  ['long enough, each test gets a fault first', Infinity, false],
+])('where the time is %s', async (_, timeMs, isDeep) => {
+  const script = (play: Play): void => {
+    play.now = 10_000;
+    play.watch();
+    for (const kind of 'ABCDEFGHIJKL') {
+      if (!play.write('operator', 'create', `${kind} a`))
+        play.write('operator', 'create', `${kind} a`);
+    }
+  };
+  const tests = Array.from({ length: 20 }, (_one, i) => `test ${i}`);
+
+  const { runs } = await searchOperator(script, { tests, timeMs });
+
+  const faults = runs.slice(0, 18).filter((one) => one !== 'baseline');
+  expect(faults.length > 9).toBe(isDeep);
+});
+
+it('lists no run to review for one that was behind when the time ended', async () => {
+  const off = new AbortController();
+  const script = (play: Play): void => {
+    play.watch();
+    play.write('test', 'create', 'Order tea');
+    play.write('operator', 'create', 'Claim a');
+    play.cleanUp('Order tea');
+    if (play.options.pause !== undefined) off.abort();
+  };
+
+  const { found } = await searchOperator(script, { signal: off.signal });
+
+  expect([found.toReview.length, found.unclear.length, verdictOf(found)]).toEqual([
+    0,
+    1,
+    'untested',
+  ]);
 });
