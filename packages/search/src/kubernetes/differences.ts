@@ -1,8 +1,8 @@
 // How the objects of a run with a fault differ from those of its baseline runs. What differs among those is masked.
-import { injectedMark } from '@corral/witness';
 import type { Attempt } from '../runs/attempt.js';
 import type { Difference } from '../runs/examiner.js';
-import { objectsAt, wordsIn } from './objects.js';
+import { isMinor, longerHistoriesIn } from './minor.js';
+import { objectsAt, unset, wordsIn } from './objects.js';
 import type { Family, Fields } from './objects.js';
 import { checkTimeOf, sameTimeIn, stepsOf } from './timeline.js';
 
@@ -11,8 +11,6 @@ export type ObjectDifference = Difference & {
   readonly isSurplus: boolean;
 };
 
-const duration = /^"([\d.]+(h|m|s|ms|µs|ns))+"$/;
-const unset = '(not set)';
 const none: Omit<Family, 'kind'> = {
   alive: [],
   created: 0,
@@ -131,21 +129,11 @@ function stateOf(actual: Objects, usual: readonly Objects[], kind: string): read
       { key: 'created too often', ...created, isMinor: true, isSurplus: true, isLagging: false },
     ];
   }
-  const paths = new Set(
-    [actual, ...usual].flatMap(({ alive }) => alive.flatMap((fields) => [...fields.keys()])),
-  );
-  const usualPaths = new Set(
-    usual.flatMap(({ alive }) => alive.flatMap((fields) => [...fields.keys()])),
-  );
-  const listOf = (path: string): string | undefined => /^(status\..*?)\[\d+\]/.exec(path)?.[1];
-  const entryOf = (path: string): string => path.slice(0, path.indexOf(']') + 1);
-  const usualEntries = new Set([...usualPaths].map(entryOf));
-  const longer = new Set(
-    [...paths]
-      .filter((path) => !usualEntries.has(entryOf(path)))
-      .flatMap((path) => listOf(path) ?? []),
-  );
-  const isInLongerHistory = (path: string): boolean => longer.has(listOf(path) ?? '');
+  const pathsIn = ({ alive }: Objects): readonly string[] =>
+    alive.flatMap((fields) => [...fields.keys()]);
+  const usualPaths = usual.flatMap(pathsIn);
+  const paths = new Set([...pathsIn(actual), ...usualPaths]);
+  const isInLongerHistory = longerHistoriesIn(pathsIn(actual), usualPaths);
   return [...paths].toSorted().flatMap((path) => {
     const expected = agreed(usual.map(({ alive }) => valuesOf(path, alive)));
     const found = valuesOf(path, actual.alive);
@@ -166,20 +154,6 @@ function stateOf(actual: Objects, usual: readonly Objects[], kind: string): read
       }),
     };
   });
-}
-
-/** Operators may well record that they had to retry. */
-function isMinor(path: string, expected: string, actual: string): boolean {
-  if (actual.includes(injectedMark) && !path.includes('[')) return false;
-  if (/(message|reason)$/i.test(path)) return !actual.includes(injectedMark);
-  const numberIn = (value: string): number =>
-    value === unset ? 0 : Number(value.replaceAll('"', ''));
-  const isRecord = /^(status|metadata\.annotations)\./.test(path);
-  if (isRecord && (numberIn(actual) > numberIn(expected) || duration.test(actual))) return true;
-  if (expected !== unset) return false;
-  // A new entry in a list is a history, unless it is a condition that holds.
-  if (path.includes('[')) return !(/conditions\[.*\]\.status$/.test(path) && actual === '"True"');
-  return ['"<time>"', '0', 'false'].includes(actual);
 }
 
 function valuesOf(path: string, objects: readonly Fields[]): string {

@@ -18,6 +18,9 @@ export type Family = {
   readonly hasHad: (path: string, value: string) => boolean;
 };
 
+/** In place of the value of a field that an object lacks. */
+export const unset = '(not set)';
+
 /** They record what happens, or belong to the server. */
 const ignoredKinds =
   /^(Event|Lease|CustomResourceDefinition|APIService|IPAddress|\w+WebhookConfiguration)$/;

@@ -27,9 +27,9 @@ function withStatus(usual: object, faulted: object) {
   });
 }
 
-function invoice(play: Play, verb: 'create' | 'delete', number: number): void {
+function invoice(play: Play, verb: 'create' | 'delete', number: number): boolean {
   const metadata = { generateName: 'invoice-' };
-  play.write('operator', verb, `Invoice invoice-x${play.number}z${number}`, { metadata });
+  return play.write('operator', verb, `Invoice invoice-x${play.number}z${number}`, { metadata });
 }
 
 it('shows a field that ends differently as a diff, in every form, after repeating it', async () => {
@@ -106,12 +106,12 @@ describe('objects', () => {
   it.each<[string, (play: Play, isHit: boolean) => void, object]>([
     [
       'left over',
-      (play, isHit) => void (isHit && invoice(play, 'create', 1)),
+      (play, isHit) => isHit && invoice(play, 'create', 1),
       { findings: ['changed-state'] },
     ],
     [
       'missing',
-      (play, isHit) => void (isHit || invoice(play, 'create', 1)),
+      (play, isHit) => isHit || invoice(play, 'create', 1),
       { findings: ['changed-state'] },
     ],
     [
@@ -182,7 +182,7 @@ it.each<[string, (play: Play, isHit: boolean) => void]>([
       });
     },
   ],
-  ['events', (play, isHit) => void (isHit && play.write('operator', 'create', 'Event failed'))],
+  ['events', (play, isHit) => isHit && play.write('operator', 'create', 'Event failed')],
   [
     'a surplus object that a later baseline run has, too',
     (play, isHit) => {
@@ -192,7 +192,7 @@ it.each<[string, (play: Play, isHit: boolean) => void]>([
   ],
   [
     'a difference that does not come again',
-    (play, isHit) => void (isHit && play.number === 4 && invoice(play, 'create', 1)),
+    (play, isHit) => isHit && play.number === 4 && invoice(play, 'create', 1),
   ],
   [
     'what the operator repairs when it gets the time',
@@ -205,8 +205,7 @@ it.each<[string, (play: Play, isHit: boolean) => void]>([
   ],
   [
     'what the operator also does without the fault, only later',
-    (play, isHit) =>
-      void ((isHit || play.options.pause !== undefined) && invoice(play, 'create', 1)),
+    (play, isHit) => (isHit || play.options.pause !== undefined) && invoice(play, 'create', 1),
   ],
 ])('is survived: %s', async (_, after) => {
   const { found } = await searchWith(after);

@@ -84,8 +84,8 @@ it('is the test, which fails with the error: one run shows that, and the rest co
     (play) => {
       play.isInspected = false;
       play.watch();
-      if (!play.write('test', 'create', 'Order tea')) return play.fail(error);
-      if (play.write('operator', 'create', 'Pod web')) return;
+      if (!play.write('test', 'create', 'Order tea')) play.fail(error);
+      if (play.failure || play.write('operator', 'create', 'Pod web')) return;
       play.output.push(`E1225 18:00:00.1 1 controller.go:3] "Reconciler error" err="${error}"`);
       if (play.options.failure?.kind === 'refused') retry(play);
     },
@@ -108,8 +108,8 @@ it('is no success when more was left out than tried', async () => {
     play.isInspected = false;
     play.watch();
     for (const one of ['Order tea', 'Claim a'])
-      if (!play.write('test', 'create', one)) return play.fail(error);
-    if (play.write('operator', 'create', 'Pod web')) return;
+      if (!play.write('test', 'create', one)) play.fail(error);
+    if (play.failure || play.write('operator', 'create', 'Pod web')) return;
     play.output.push(`E1225 18:00:00.1 1 controller.go:3] "Reconciler error" err="${error}"`);
     retry(play);
   });

@@ -79,7 +79,7 @@ export class Exchange {
   async #passNamed(question: Question, body: Buffer): Promise<void> {
     const { run } = this.#way;
     await run.admit(question);
-    if (this.#gone.signal.aborted) return;
+    this.#gone.signal.throwIfAborted();
     const [entry, verdict] = run.ask(question);
     if (entry === undefined) return this.#passUnnamed(body);
     this.mayFail = entry.isSpared !== true;
