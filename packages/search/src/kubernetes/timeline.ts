@@ -17,10 +17,15 @@ export function checkTimeOf(run: Attempt): number {
   const { result, from, lengthMs } = run;
   const seen = seenIn(run);
   const failure = result?.failure;
-  if (failure?.phase === 'clean-up') return failure.at === undefined ? lengthMs : failure.at - from;
-  if (seen.some(({ phase }) => phase !== undefined)) {
-    const isCleanUp = (one: KubernetesSeen): boolean => one.phase === 'clean-up' && !isAside(one);
-    return seen.find((one) => one.isSpared === true && isCleanUp(one))?.at ?? lengthMs;
+  // A run that is stopped cleans up in a hurry.
+  if (failure?.phase === 'clean-up' || run.isHung) {
+    return failure?.at === undefined ? lengthMs : failure.at - from;
+  }
+  const cleanUpAt = cleanUpTimeOf(run);
+  if (cleanUpAt < Infinity || seen.some(({ phase }) => phase !== undefined)) {
+    const mayBeCleanUp = (one: KubernetesSeen): boolean =>
+      one.at >= cleanUpAt && one.sort === 'write' && mayBeOfTest(one) && !isAside(one);
+    return seen.find(mayBeCleanUp)?.at ?? lengthMs;
   }
   const known = testWritesIn(seen);
   const writes =
@@ -69,6 +74,14 @@ function operatorEndOf(run: Attempt): number {
   const watchesEnd = watchesEndIn(seen);
   if (faultEndIn(seen) < Infinity) return watchesEnd;
   // It may be about to resume its watches, but a clean-up often begins by stopping the manager.
-  const cleanUp = run.result?.phases?.find(({ phase }) => phase === 'clean-up');
-  return Math.max(watchesEnd, cleanUp === undefined ? Infinity : cleanUp.at - run.from);
+  return Math.max(watchesEnd, cleanUpTimeOf(run));
+}
+
+/** Infinity where the runner does not tell. */
+function cleanUpTimeOf({ result, from }: Attempt): number {
+  return (result?.phases?.find(({ phase }) => phase === 'clean-up')?.at ?? Infinity) - from;
+}
+
+function mayBeOfTest({ isSpared, sender, caller }: KubernetesSeen): boolean {
+  return isSpared === true || (sender === undefined && caller.isTest);
 }

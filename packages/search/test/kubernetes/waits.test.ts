@@ -153,3 +153,16 @@ it('is a finding when the operator stops at the error', async () => {
 
   expect(ranksOf(found)).toEqual({ findings: ['crashed'], toReview: [] });
 });
+
+it.each([
+  ['a run that hung and was stopped', { isHung: true }],
+  ['a test that cannot be inspected any more', {}],
+])("does not take the clean-up of %s for the operator's late work", async (_, extra) => {
+  const { found } = await searchOperator((play) => {
+    ordering(play, undefined, 40_000);
+    if (play.failure !== undefined) Object.assign(play, { extra, isInspected: false });
+    play.cleanUp('Order tea');
+  });
+
+  expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
+});
