@@ -56,7 +56,7 @@ async function searchUntil(
       checkSomethingWasPossible(session, contact);
       return resultsOf(session, jobs, runner);
     }
-    say('no test that sends requests passes alone, so every run is of the whole command\n');
+    say('no test both passes alone and sends requests, so every run is of the whole command\n');
     [runner, tests] = [undefined, [undefined]];
   }
 }

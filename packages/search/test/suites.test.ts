@@ -512,7 +512,9 @@ describe('before any request has arrived', () => {
       message: expect.stringContaining(
         'no request reached the cluster, and the tests passed',
       ) as string,
-      remedies: [expect.stringContaining('--port'), expect.stringContaining('--env')],
+      remedies: ['--port', '--env', '--kubernetes'].map(
+        (flag) => expect.stringContaining(flag) as string,
+      ),
     });
   });
 });

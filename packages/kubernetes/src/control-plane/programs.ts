@@ -26,7 +26,8 @@ export function findPrograms(
   const need = (name: string): string => {
     const found = find(name, environment);
     if (found !== undefined) return found;
-    const message = `there is no ${name} in KUBEBUILDER_ASSETS or on PATH`;
+    const assets = environment['KUBEBUILDER_ASSETS'] ?? '';
+    const message = `there is no ${name} in KUBEBUILDER_ASSETS${assets === '' ? '' : ` (${assets})`} or on PATH`;
     // setup-envtest has no controllers.
     const remedies = hasControllers ? ([ofConda] as const) : ([ofEnvtest, ofConda] as const);
     throw new ClusterError('E_PROGRAM_MISSING', message, { remedies });

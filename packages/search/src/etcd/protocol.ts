@@ -10,6 +10,7 @@ const unreachable: NonNullable<Protocol['unreachable']> = {
   remedies: [
     '--port PORT  # before the --, if the tests connect to a fixed port of localhost',
     "--env 'NAME={urls}'  # if they read a variable of their own; also {url}, {host} and {port}",
+    '--kubernetes  # if they test a Kubernetes operator',
   ],
 };
 

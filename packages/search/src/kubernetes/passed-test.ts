@@ -51,7 +51,9 @@ export function judgePassed({ faulted, baselines }: Runs): Judgement {
   const differences = sighted.differences.filter(({ isLagging }) => !isCutShort || !isLagging);
   const sightings = sighted.runs.length;
   const misses = faulted.length - sightings;
-  if (differences.length === 0 || (misses > proof.missesMost && sightings === 1)) return harmless;
+  // A surplus object is worth a look even if it came only once.
+  const isChance = misses > proof.missesMost && sightings === 1 && !differences.some(isDuplicate);
+  if (differences.length === 0 || isChance) return harmless;
 
   const needsTime =
     !differences.some(isDuplicate) && differences.some(({ isSurplus }) => !isSurplus);

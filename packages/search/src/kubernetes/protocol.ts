@@ -104,7 +104,7 @@ function saidOf(
     'test and operator share one client: only a request whose error the operator logs counts as its own';
   return [
     ...roles.operators.map((caller) => `operator: ${caller}`),
-    ...roles.others.map((caller) => `never fails: ${caller}`),
+    ...roles.others.map((caller) => `gets no faults: ${caller}`),
     ...(shared.size > 0 ? [doubt] : []),
   ];
 }
@@ -121,7 +121,7 @@ function noOperator(
       `--operator ${word}: nobody with that word asked. These did:${asked}`,
     );
   }
-  const message = `the command passed, and no operator was at work: nobody watches and writes. These asked:${asked}`;
+  const message = `the command passed, and no operator was at work: no client watches objects and acts on them. These sent requests:${asked}`;
   return new ClusterError('E_FAILED', message, {
     remedies: [
       'start the manager in your tests: one that calls Reconcile by itself gets each error, and nobody tries again',

@@ -245,6 +245,14 @@ it.each<[string, (play: Play, isHit: boolean) => void, object]>([
     { toReview: ['short-wait'] },
   ],
   [
+    'a duplicate that comes only once',
+    (play) => {
+      invoice(play, 'create', 1);
+      if (play.number === 4) invoice(play, 'create', 2);
+    },
+    { toReview: ['unexplained'] },
+  ],
+  [
     'a repeat that fails',
     (play, isHit) => {
       if (isHit && play.number > 4) play.fail('no order');
