@@ -31,7 +31,10 @@ export function judgeFailed({ faulted, baselines, isStrict }: Runs): Judgement {
   const last = waited !== undefined && waited.code !== 0 ? waited : first;
   // The pause would show in the times of the same failure.
   const shown = placeOf(assertionOf(last)) === placeOf(assertionOf(first)) ? first : last;
-  const differences = differencesOf(last, baselines);
+  // Some steps of a test are optional, so one run may be compared with the wrong moment of the baseline runs.
+  const settled = [last, ...(last !== first && hasWaited(first, patienceMs) ? [first] : [])];
+  const compared = settled.map((run) => differencesOf(run, baselines));
+  const differences = compared.find((found) => found?.length !== 0) ?? compared[0];
   const judged = (evidence: HarmEvidence, said: string, next?: NextRun): Judgement => {
     return { shown, differences: differences ?? [], harm: { evidence, said }, next };
   };
@@ -60,11 +63,10 @@ export function judgeFailed({ faulted, baselines, isStrict }: Runs): Judgement {
     );
   }
   const [control] = pausedAmong(baselines, first, patienceMs);
-  if (waited !== undefined && control !== undefined && control.code !== 0) {
-    return judged(
-      'short-wait',
-      'the test may have ended too early, and expects a transient state, so it cannot be made to wait',
-    );
+  if (waited !== undefined && control !== undefined && failsBy(control, last)) {
+    const place = placeOf(assertionOf(control)) ?? 'its end';
+    const said = `the test may have ended too early, and cannot be made to wait: without the fault it then fails at ${place}`;
+    return judged('short-wait', said);
   }
   if (differences?.length === 0) {
     const said =
@@ -80,6 +82,12 @@ export function judgeFailed({ faulted, baselines, isStrict }: Runs): Judgement {
   const check =
     waited !== undefined && control === undefined ? pausing(first, false, patienceMs) : undefined;
   return judged('wrong-result', isPatient ? notRepaired(last) : '', next ?? check);
+}
+
+/** A clean-up that has no time for the pause says nothing about the checks before it. */
+function failsBy(control: Attempt, failed: Attempt): boolean {
+  const isInCleanUp = ({ result }: Attempt): boolean => result?.failure?.phase === 'clean-up';
+  return control.code !== 0 && (!isInCleanUp(control) || isInCleanUp(failed));
 }
 
 /** A test that panics in its own code does not count: it may just have met an object that was not ready. */

@@ -80,8 +80,10 @@ export async function confirmTrial(
       trial.isConfirmed = true;
       return;
     }
+    const more = repeats.slice(before);
+    const failed = outcome.failed + more.filter(({ code }) => code !== 0).length;
     trial.outcome = await confirm(
-      outcome,
+      { ...outcome, failed, tries: outcome.tries + more.length },
       async (failure) => {
         const order = { failure, vocabulary, isAlone: true };
         const run = await session.runFairly(stage, subject, order, hasDied);
@@ -117,7 +119,10 @@ async function examine(
     // A test that is made to wait may miss a passing state, and fail for that.
     if (hasFault ? !isReached(run) : run.code !== 0 && pause === undefined) wasted += 1;
     else if (hasFault) trial.repeats.push(run);
-    else subject.addReference(run, { isNeeded: true });
+    else {
+      subject.addReference(run, { isNeeded: true });
+      if (run.code === 0) subject.plain.tries += 1;
+    }
   }
 }
 

@@ -166,3 +166,13 @@ it.each([
 
   expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
 });
+
+it('stays a finding when the pause fails only the clean-up of the baseline run', async () => {
+  const { found } = await searchOperator((play) => {
+    ordering(play);
+    if (play.failure !== undefined || play.options.pause === undefined) return;
+    play.failure = { kind: 'assertion', message: 'timed out', phase: 'clean-up', at: play.now };
+  });
+
+  expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
+});
