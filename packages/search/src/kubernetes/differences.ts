@@ -50,10 +50,16 @@ function compare(
   words: ReadonlySet<string>,
 ): readonly ObjectDifference[] {
   const actual = objectsAt(run, checkTimeOf(run), words);
-  const usual = baselines.map((one) => objectsAt(one, sameTimeIn(one, run), words));
+  // Some steps of a test are optional: it has made them all if a baseline run has made no more.
+  const isAtEnd =
+    baselines.some((one) => stepsOf(one) === stepsOf(run)) &&
+    checkTimeOf(run) < run.lengthMs &&
+    run.result?.failure?.phase === undefined;
+  const timeIn = (one: Attempt): number => (isAtEnd ? checkTimeOf(one) : sameTimeIn(one, run));
+  const usual = baselines.map((one) => objectsAt(one, timeIn(one), words));
   // A test that failed midway may have left the operator time for what the baseline did later.
   const whole = baselines.map((one) =>
-    objectsAt(one, Math.max(sameTimeIn(one, run), checkTimeOf(one)), words),
+    objectsAt(one, Math.max(timeIn(one), checkTimeOf(one)), words),
   );
   const kinds = new Map(
     [actual, ...usual].flatMap((objects) =>

@@ -176,3 +176,18 @@ it('stays a finding when the pause fails only the clean-up of the baseline run',
 
   expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
 });
+
+it('compares with the end of the baseline runs where one of their steps is optional', async () => {
+  const { found } = await searchOperator((play) => {
+    play.watch();
+    play.write('test', 'create', 'Order tea');
+    if (play.number === 2) play.write('test', 'update', 'Order tea');
+    if (!play.write('operator', 'update', 'Order tea', { status: { phase: 'Done' } })) {
+      play.now += 40_000;
+      play.fail('the order is not done');
+    }
+    play.cleanUp('Order tea');
+  });
+
+  expect(ranksOf(found)).toEqual({ findings: ['wrong-result'], toReview: [] });
+});
