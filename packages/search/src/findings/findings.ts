@@ -2,7 +2,7 @@
 import type { Failure } from '@corral/witness';
 import type { Aside } from '../plan/subject.js';
 import type { Attempt } from '../runs/attempt.js';
-import { isSuspect } from '../runs/examine.js';
+import { isSilent, isSuspect } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import { isAcceptedIn } from './accepted-entries.js';
 import { groupsOf } from './alike.js';
@@ -84,11 +84,15 @@ export function findingsOf(
   const telling = failed.filter(
     (one) => !passedUp.has(one) && (one.verdict === 'broken' || isSuspect(one)),
   );
-  const groups = groupsOf(telling, rank).map(([outcome, ...alike]): Finding => {
+  // A difference that was seen once counts only beside a finding that has it, too.
+  const once = new Set(failed.filter((one) => isSilent(one) && !telling.includes(one)));
+  const all = groupsOf([...telling, ...once], rank).filter(([first]) => !once.has(first));
+  const groups = all.map(([outcome, ...others]): Finding => {
     const ranked = rank(outcome);
     // Proven ones come first, and prove those in which the same assertion fails.
     const isOpen = ranked.rank === 'finding' && outcome.verdict !== 'broken';
     const ranking = isOpen ? unconfirmed : ranked;
+    const alike = others.filter((one) => ranking.rank === 'finding' || !once.has(one));
     const isAccepted = [outcome, ...alike].every((one) => isAcceptedIn(accepted, one));
     return { outcome, alike, ranking, givesUp: ranking.evidence === 'gave-up', isAccepted };
   });

@@ -113,9 +113,8 @@ export function isSilent({
 
 /** The runs speak for the failure as the cause, and are too few to prove it. One end in many does not. */
 export function isSuspect(counts: Counts & Pick<Outcome, 'shown' | 'differences'>): boolean {
-  // One passed run that was merely behind the others.
-  const isBehind = isSilent(counts) && counts.differences?.every(({ isLagging }) => isLagging);
-  if (isBehind === true && counts.failed === 1) return false;
+  // Most differences that a single passed run shows come from its timing.
+  if (isSilent(counts) && counts.failed === 1) return false;
   if (counts.plainFailed > 0) return chanceOf(counts) <= hopeless.chance;
   return counts.failed > 1 || (counts.failed === 1 && counts.tries < hopeless.tries);
 }

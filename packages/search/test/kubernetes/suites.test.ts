@@ -78,7 +78,7 @@ it.each([
   expect(faults.length > 9).toBe(isDeep);
 });
 
-it('lists no run to review for one that was behind when the time ended', async () => {
+it('has no clear result for a difference that was seen once when the time ended', async () => {
   const off = new AbortController();
   const script = (play: Play): void => {
     play.watch();
