@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { ginkgoHere } from '@corral/kit/testing';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Activity, Exit, Test, TestResult, Workbench } from '../../src/runners/runner.js';
 import { runnerOf } from '../../src/searching/recognize.js';
 import { entrySource, specsSource, suiteFiles } from './ginkgo-suite.js';
@@ -278,8 +278,13 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
   });
 
   it.each(['', 'slow-clean-up'])('shows where a stopped spec was waiting %s', async (MODE) => {
-    const { result } = await drive('outcome hangs', { MODE }, (line, _look, child) => {
-      child.kill(line.startsWith('paused') ? 'SIGTERM' : 'SIGKILL');
+    const { result } = await drive('outcome hangs', { MODE }, async (line, look, child) => {
+      const isPaused = line.startsWith('paused');
+      // The line arrives before the spec has got from printing it to waiting.
+      const functions = async (): Promise<string> => ((await look())?.stacks ?? []).join();
+      if (isPaused)
+        await vi.waitUntil(async () => (await functions()).includes('waitForGate'), 10_000);
+      child.kill(isPaused ? 'SIGTERM' : 'SIGKILL');
     });
 
     expect(result.failure).toMatchObject({
