@@ -95,6 +95,10 @@ export class Player implements Disposable {
     const answer = (await this.#toEnd(opened)).replace(/\nend$/, '');
     if (name === 'memberAdd')
       this.#addedId = /member: \{ID: (\d+)/.exec(answer)?.[1] ?? this.#addedId;
+    // etcd 3.5 responds before its Raft counts the change as applied, and drops the next one if it comes before that.
+    if (/^member(Add|Remove|Update|Promote)$/.test(name)) {
+      await this.#call('memberList', '{linearizable: true}', metadata);
+    }
     const token = /token: (\S+)\}$/.exec(answer)?.[1];
     if (token !== undefined) this.#tokens.set((request as { name: string }).name, token);
     return answer;
