@@ -6,6 +6,7 @@ import { printedFailure } from '../../src/runners/ginkgo/failure.js';
 import { parseSuiteFlags } from '../../src/runners/ginkgo/flags.js';
 import { ProgressInspector } from '../../src/runners/ginkgo/inspector.js';
 import { unitsOf } from '../../src/runners/ginkgo/ordered.js';
+import { goroutinesOfTest } from '../../src/runners/ginkgo/progress.js';
 import { ginkgoRunner } from '../../src/runners/go-commands/ginkgo.js';
 import { keyOf, textOf } from '../../src/runners/ginkgo/specs.js';
 import type { Spec } from '../../src/runners/ginkgo/specs.js';
@@ -279,4 +280,15 @@ describe('a run without a report', () => {
       line: 12,
     });
   });
+});
+
+it("finds the spec's goroutine where Ginkgo has marked that of the node before", () => {
+  const node = { name: 'ginkgo/v2/internal.(*Suite).runNode.func3', file: 'suite.go', line: 1 };
+  const body = { name: 'shop.init.func1', file: 'shop_test.go', line: 2 };
+  const goroutines = [
+    { id: '7', isSpec: true, frames: [node] },
+    { id: '8', isSpec: false, frames: [body, node] },
+  ];
+
+  expect(goroutinesOfTest({ goroutines }).map(({ id }) => id)).toContain('8');
 });

@@ -77,14 +77,19 @@ const background = new RegExp(
 
 export const isInTestFile = ({ file }: Pick<Frame, 'file'>): boolean => file.endsWith('_test.go');
 
+/** Ginkgo marks the first one that it finds, which may be that of the node before, about to end. */
+function runsNode({ isSpec, frames }: Goroutine): boolean {
+  return isSpec || frames.some(({ name }) => name.includes('internal.(*Suite).runNode.func'));
+}
+
 /** The spec's goroutine, and those that the test has started to run its own code. */
 export function goroutinesOfTest({ goroutines }: Progress): Goroutine[] {
-  const found = goroutines.filter(({ isSpec }) => isSpec);
+  const found = goroutines.filter(runsNode);
   // Between nodes no code of the test runs.
   if (found.length === 0) return [];
   for (const goroutine of goroutines) {
-    const { isSpec, frames, parent } = goroutine;
-    if (isSpec || frames.some(({ name }) => background.test(name))) continue;
+    const { frames, parent } = goroutine;
+    if (runsNode(goroutine) || frames.some(({ name }) => background.test(name))) continue;
     // A helper such as errgroup has the outermost frame itself.
     const candidates = found.some(({ id }) => id === parent) ? frames : frames.slice(-1);
     if (candidates.some(isInTestFile)) found.push(goroutine);
