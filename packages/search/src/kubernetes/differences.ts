@@ -25,6 +25,11 @@ export function isDuplicate({ isSurplus, isMinor }: ObjectDifference): boolean {
   return isSurplus && !isMinor;
 }
 
+/** The same kind of harm to the same object, whatever the values. */
+export function isIn(found: readonly Difference[], { key, object }: Difference): boolean {
+  return found.some((one) => one.key === key && one.object === object);
+}
+
 /** Undefined where the objects of the runs are not known. */
 export function differencesOf(
   run: Attempt,
@@ -39,9 +44,7 @@ export function differencesOf(
     (one) => one.pause?.afterWrites === stepsOf(run) && stepsOf(one) >= stepsOf(run),
   );
   const others = paused.map((one) => compare(run, [one], words));
-  return compare(run, usual, words).filter(({ key, object }) =>
-    others.every((found) => found.some((one) => one.key === key && one.object === object)),
-  );
+  return compare(run, usual, words).filter((one) => others.every((found) => isIn(found, one)));
 }
 
 function compare(

@@ -3,7 +3,7 @@ import { settledMs } from '@corral/witness/kubernetes';
 import { hitOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Judgement, NextRun, Runs } from '../runs/examiner.js';
-import { differencesOf, duplicateSaid, isDuplicate } from './differences.js';
+import { differencesOf, duplicateSaid, isDuplicate, isIn } from './differences.js';
 import type { ObjectDifference } from './differences.js';
 import { crashIn } from './failed-test.js';
 import {
@@ -105,8 +105,6 @@ export function judgePassed({ faulted, baselines }: Runs): Judgement {
 /** Of the differences of the first run, those that no pause has removed, and that come most often. */
 function sightedIn(faulted: readonly Attempt[], baselines: readonly Attempt[]): Sighted {
   const all = faulted.map((run) => ({ run, found: differencesOf(run, baselines) ?? [] }));
-  const isIn = (found: readonly ObjectDifference[], { key, object }: ObjectDifference): boolean =>
-    found.some((one) => one.key === key && one.object === object);
   const lasting = (all[0]?.found ?? []).filter((one) =>
     all.every(({ run, found }) => run.pause === undefined || one.isSurplus || isIn(found, one)),
   );
