@@ -37,6 +37,13 @@ export { Rounds } from './work/rounds.js';
 export type { Step } from './work/step.js';
 // files
 export { extendCrc32c } from './files/crc32c.js';
+export {
+  TooLargeError,
+  collectLimited,
+  describeLimit,
+  readLimited,
+  readLimitedSync,
+} from './files/limited.js';
 export { replaceFile } from './files/replace-file.js';
 // this machine, its programs, and this process among them
 export { defaultInterface, ownHome, ownMachineId, ownUserId } from './machine/identity.js';

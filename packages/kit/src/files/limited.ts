@@ -1,0 +1,64 @@
+// Reads input that a user names, up to a limit. The size that the file system reports is not relied on: pipes, devices
+// and files of /proc have none, and a file may grow.
+import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
+import { CodedError } from '../errors/errors.js';
+
+const chunkBytes = 64 * 1024;
+
+/** The message states the limit, and leaves it to the caller to name the input. */
+export class TooLargeError extends CodedError<'E_TOO_LARGE'> {
+  readonly bytesMax: number;
+
+  constructor(bytesMax: number) {
+    super('E_TOO_LARGE', `larger than the limit of ${describeLimit(bytesMax)}`);
+    this.bytesMax = bytesMax;
+  }
+}
+
+/** In the largest binary unit that gives a whole number, such as "1 MiB". */
+export function describeLimit(bytes: number): string {
+  const units = ['bytes', 'KiB', 'MiB', 'GiB'];
+  const power = units.findLastIndex((_, index) => bytes % 1024 ** index === 0);
+  return `${bytes / 1024 ** power} ${units[power]}`;
+}
+
+/** Reads at most the limit and one byte. Throws TooLargeError, or the system's error. */
+export function readLimited(path: string, bytesMax: number): Promise<Buffer> {
+  // `end` is inclusive.
+  return collectLimited(createReadStream(path, { end: bytesMax }), bytesMax);
+}
+
+/** As `readLimited`. A file descriptor stays open. */
+export function readLimitedSync(file: string | number, bytesMax: number): Buffer {
+  const descriptor = typeof file === 'number' ? file : openSync(file, 'r');
+  try {
+    const chunks: Buffer[] = [];
+    const chunk = Buffer.allocUnsafe(Math.min(chunkBytes, bytesMax + 1));
+    for (let size = 0; size <= bytesMax;) {
+      const length = Math.min(chunk.length, bytesMax + 1 - size);
+      const count = readSync(descriptor, chunk, 0, length, null);
+      if (count === 0) return Buffer.concat(chunks);
+      chunks.push(Buffer.from(chunk.subarray(0, count)));
+      size += count;
+    }
+    throw new TooLargeError(bytesMax);
+  } finally {
+    if (descriptor !== file) closeSync(descriptor);
+  }
+}
+
+/** For stdin, an HTTP body or a decompressor. Past the limit it destroys the stream and throws TooLargeError. */
+export async function collectLimited(
+  stream: AsyncIterable<Uint8Array | string>,
+  bytesMax: number,
+): Promise<Buffer> {
+  const chunks: Uint8Array[] = [];
+  let size = 0;
+  for await (const chunk of stream) {
+    const bytes = typeof chunk === 'string' ? Buffer.from(chunk) : chunk;
+    size += bytes.length;
+    if (size > bytesMax) throw new TooLargeError(bytesMax);
+    chunks.push(bytes);
+  }
+  return Buffer.concat(chunks);
+}

@@ -1,0 +1,69 @@
+// Reading up to a limit: files at and past it, input without a size, and streams without an end.
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { collectLimited, describeLimit, readLimited, readLimitedSync } from '../../src/index.js';
+
+function fileWith(content: string): string {
+  const directory = mkdtempSync(join(tmpdir(), 'corral-limited-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, 'file'), content);
+  return join(directory, 'file');
+}
+
+const readSyncAsPromise = (path: string, bytesMax: number): Promise<Buffer> =>
+  Promise.resolve().then(() => readLimitedSync(path, bytesMax));
+
+describe.each([
+  ['readLimited', readLimited],
+  ['readLimitedSync', readSyncAsPromise],
+])('%s', (_, read) => {
+  const content = '0123456789'.repeat(20_480);
+
+  it('reads a file of exactly the limit, and an empty one', async () => {
+    expect(String(await read(fileWith(content), content.length))).toBe(content);
+    expect(String(await read(fileWith(''), 1))).toBe('');
+  });
+
+  it('refuses one byte more, and states the limit', async () => {
+    await expect(read(fileWith(`${content}!`), content.length)).rejects.toMatchObject({
+      code: 'E_TOO_LARGE',
+      message: 'larger than the limit of 200 KiB',
+    });
+  });
+
+  it('refuses a device that has no end', async () => {
+    await expect(read('/dev/zero', 1024)).rejects.toMatchObject({ code: 'E_TOO_LARGE' });
+  });
+
+  it("passes the system's error on", async () => {
+    await expect(read(tmpdir(), 1024)).rejects.toMatchObject({ code: 'EISDIR' });
+  });
+});
+
+it('reads the limit and one byte from a descriptor, and leaves it open', () => {
+  const descriptor = openSync(fileWith('0123456789'), 'r');
+  onTestFinished(() => closeSync(descriptor));
+
+  expect(() => readLimitedSync(descriptor, 4)).toThrow('limit of 4 bytes');
+  expect(readFileSync(descriptor, 'utf8')).toBe('56789');
+});
+
+it('counts the bytes of text, and destroys a stream that passes the limit', async () => {
+  const stream = Readable.from(['ää', 'never read']);
+
+  await expect(collectLimited(stream, 3)).rejects.toMatchObject({ code: 'E_TOO_LARGE' });
+  expect(stream.destroyed).toBe(true);
+  expect(String(await collectLimited(Readable.from(['ää']), 4))).toBe('ää');
+});
+
+it('describes a limit without rounding it', () => {
+  expect([1000, 1536 * 1024, 2 ** 20, 2 ** 33].map(describeLimit)).toEqual([
+    '1000 bytes',
+    '1536 KiB',
+    '1 MiB',
+    '8 GiB',
+  ]);
+});
