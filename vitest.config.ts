@@ -109,7 +109,7 @@ const quick = (): TestProjectInlineConfiguration[] => [
     exclude: [...usual.exclude, slow],
   }),
   project('quick-isolated', 'packages', isolated, { ...guarded, ...alone }),
-  project('main-job', 'e2e', 'main-job/*.test.ts'),
+  project('main-job', 'e2e/tests', 'main-job/*.test.ts'),
 ];
 
 const others = (): TestProjectInlineConfiguration[] => [
@@ -118,18 +118,18 @@ const others = (): TestProjectInlineConfiguration[] => [
   // As vitest runs them for a user: `test.override` would hold in the next file of the same process.
   project('examples', 'examples', '**/*.test.ts', { isolate: true }),
   // Behind all others: these promise times. A cluster of containers waits less than one of processes.
-  project('e2e', 'e2e', 'scenarios/**/*.test.ts', {
+  project('e2e', 'e2e/tests', 'scenarios/**/*.test.ts', {
     ...ofClusters,
     maxWorkers: hasContainers() ? 2 : 3,
     sequence: { groupOrder: 1 },
   }),
   // Small clusters of process nodes, which mostly wait, and promise no time: beside all others.
-  project('members', 'e2e', 'members/**/*.test.ts', ofClusters),
-  project('shipped', 'e2e', 'shipped/**/*.test.ts', {
-    globalSetup: ['./e2e/shipped/support/lay-out.ts'],
+  project('members', 'e2e/tests', 'members/**/*.test.ts', ofClusters),
+  project('shipped', 'e2e/tests', 'shipped/**/*.test.ts', {
+    globalSetup: ['./e2e/tests/shipped/support/lay-out.ts'],
   }),
   // Nothing else may run beside these.
-  project('alone', 'e2e', 'alone/**/*.test.ts', {
+  project('alone', 'e2e/tests', 'alone/**/*.test.ts', {
     ...ofClusters,
     fileParallelism: false,
     sequence: { groupOrder: 2 },

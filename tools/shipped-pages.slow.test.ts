@@ -1,4 +1,4 @@
-// The pages in the npm package link only to files that it ships. This is here and not in e2e/shipped, so that a change of
+// The pages in the npm package link only to files that it ships. This is here and not in e2e/tests/shipped, so that a change of
 // any page runs it.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';

@@ -3,19 +3,19 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { isSelected, subjects } from './test-subjects.js';
 
-const fleet = 'e2e/scenarios/fleet.test.ts';
+const fleet = 'e2e/tests/scenarios/fleet.test.ts';
 const ofCli = ['packages/cli', 'e2e'];
 
 it.each([
   ['its project is affected', 'packages/cli/test/a.slow.test.ts', ofCli, [], true],
   ['its project is not affected', 'packages/raft/test/a.slow.test.ts', ofCli, [], false],
   ['a project with a similar name is', 'packages/cli-b/test/a.slow.test.ts', ofCli, [], false],
-  ['it has no subject', 'e2e/scenarios/failover.test.ts', ofCli, [], true],
+  ['it has no subject', 'e2e/tests/scenarios/failover.test.ts', ofCli, [], true],
   ['its subject is affected', fleet, [...ofCli, 'packages/fleet'], [], true],
   ['its subject is not affected', fleet, ofCli, ['packages/cli/src/main.ts'], false],
   ['it has changed', fleet, ofCli, [fleet], true],
   ['its support code has changed', fleet, ofCli, ['e2e/support/world.ts'], true],
-  ['another test has changed', fleet, ofCli, ['e2e/members/quorum.test.ts'], false],
+  ['another test has changed', fleet, ofCli, ['e2e/tests/members/quorum.test.ts'], false],
 ])('selects a test file or not: %s', (_, test, affected, changed, isWanted) => {
   expect(isSelected(test, { affected, changed })).toBe(isWanted);
 });

@@ -1,4 +1,4 @@
-// `corral try` with the same small service in other languages than JavaScript, with which e2e/main-job tries every
+// `corral try` with the same small service in other languages than JavaScript, with which e2e/tests/main-job tries every
 // failure: it finds the bug, and the mended service survives.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';

@@ -13,7 +13,7 @@ import type { ClusterMember, Etcd2 } from '../support/etcd2.js';
 import { options } from '../support/members.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
-const stored = join(import.meta.dirname, '../../../../e2e/released/697853d-etcd2.mjs.gz');
+const stored = join(import.meta.dirname, '../../../../e2e/corpus/released/697853d-etcd2.mjs.gz');
 
 /** A folder with the program of the release, and the flags of a member in it. */
 async function prepare(): Promise<{ folder: string; released: string; member: ClusterMember }> {

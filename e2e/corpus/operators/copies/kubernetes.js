@@ -1,0 +1,1 @@
+../../../../examples/operator/node/kubernetes.js

@@ -1,1 +1,0 @@
-../../../examples/operator/node/kubernetes.js

@@ -1,0 +1,42 @@
+// Runs `corral` as a process, in a folder that goes away with the test.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, readdirSync, readlinkSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { onTestFinished } from 'vitest';
+
+export const root = join(import.meta.dirname, '../../..');
+
+export function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+export async function corralIn(
+  folder: string,
+  words: readonly string[],
+): Promise<{ readonly code: unknown; readonly stdout: string; readonly stderr: string }> {
+  const env = { ...process.env, CORRAL_HOME: join(folder, 'home') };
+  const child = spawn(join(root, 'packages/cli/bin/corral'), words, { cwd: folder, env });
+  const [stdout, stderr] = await Promise.all([
+    text(child.stdout),
+    text(child.stderr),
+    once(child, 'close'),
+  ]);
+  return { code: child.exitCode, stdout, stderr };
+}
+
+/** The command lines of all processes that work in that folder. */
+export function processesIn(folder: string): readonly string[] {
+  return readdirSync('/proc').flatMap((pid) => {
+    try {
+      const isThere = readlinkSync(`/proc/${pid}/cwd`).startsWith(folder);
+      return isThere ? [readFileSync(`/proc/${pid}/cmdline`, 'utf8')] : [];
+    } catch {
+      return [];
+    }
+  });
+}

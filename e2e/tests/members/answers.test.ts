@@ -1,0 +1,44 @@
+// The comparison behind `npm run answers`: with the newest etcd of this machine, else with what one has answered when
+// that was recorded.
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { realEtcds, tellNotTested } from '@corral/kit/testing';
+import { expect, it } from 'vitest';
+import { faultsOf, isComparable, playAll } from '../../tools/answers/compare.js';
+import { ourServers, realEtcd } from '../../tools/answers/servers.js';
+
+/** `npm run answers -- --record` with this one, which tools/newer-etcd.sh gets, makes recorded/ anew. */
+const recordedVersion = '3.5.30';
+
+const [newest] = realEtcds(process.env['PATH'] ?? '');
+const real = newest !== undefined && isComparable(newest.version) ? newest : undefined;
+if (real === undefined) {
+  const found = newest === undefined ? 'there is none' : `there is ${newest.version}`;
+  tellNotTested(`answers beside a real etcd, which takes 3.5 or later: ${found}`);
+}
+
+const folder = join(import.meta.dirname, '../../tools/answers');
+
+it(`Corral's etcd responds as etcd ${real?.version ?? recordedVersion}, but for known differences`, async () => {
+  const played = await playAll(folder, {
+    real: real && realEtcd(join(real.path.split(':')[0] ?? '', 'etcd')),
+    ours: ourServers.etcd,
+    realVersion: real?.version ?? recordedVersion,
+  });
+
+  expect(played.length).toBeGreaterThan(700);
+  expect(faultsOf(played)).toEqual([]);
+});
+
+// Each file of requests boots a cluster, because responses contain revisions.
+it.for(readdirSync(join(folder, 'requests')))(
+  `the default cluster responds to %s as etcd ${recordedVersion} did, but for known differences`,
+  async (only) => {
+    const options = { ours: ourServers.cluster, realVersion: recordedVersion, only };
+
+    const played = await playAll(folder, options);
+
+    expect(played.length).toBeGreaterThan(0);
+    expect(faultsOf(played)).toEqual([]);
+  },
+);

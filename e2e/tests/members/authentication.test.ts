@@ -1,0 +1,181 @@
+// Authentication on the cluster of a bare `corral up`, through `corral etcdctl` and through the printed addresses. The
+// tests of this file are one story, in order.
+import { apiOf } from '@corral/etcd-client/which-api';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { DefaultCluster } from '../../support/default-cluster.js';
+import type { Ran, RunOptions } from '../../support/default-cluster.js';
+
+let cluster: DefaultCluster;
+beforeAll(async () => {
+  cluster = await DefaultCluster.up();
+});
+afterAll(() => cluster[Symbol.asyncDispose]());
+
+/** With longer timeouts: on a busy machine, hashing a password takes longer than etcdctl waits. */
+function etcdctl(line: string, options?: RunOptions): Promise<Ran> {
+  const words = line.split(' ');
+  const isV2 = apiOf(words, options?.variables?.['ETCDCTL_API']) === '2';
+  const limits = isV2 ? ['--timeout=60s', '--total-timeout=60s'] : ['--command-timeout=60s'];
+  return cluster.run(['corral', 'etcdctl', ...limits, ...words], options);
+}
+
+const onV2 = { variables: { ETCDCTL_API: '2' } };
+const onV3 = { variables: { ETCDCTL_API: '3' } };
+const printed = (stdout: string): Ran => ({ code: 0, stdout, stderr: '' });
+
+async function expectRefused(line: string, why: string | RegExp): Promise<void> {
+  const { code, stdout, stderr } = await etcdctl(line);
+  expect(stderr, line).toMatch(why);
+  expect([code === 0, stdout], line).toEqual([false, '']);
+}
+
+/** The statuses with which all members and all workers' proxies respond to a request without credentials. */
+async function anonymous(path: string, request: RequestInit = {}): Promise<readonly number[]> {
+  const workers = (await cluster.status()).nodes.filter(({ role }) => role === 'worker');
+  const urls = [...cluster.urls, ...workers.flatMap(({ clientUrls }) => clientUrls)];
+  const responses = await Promise.all(urls.map((url) => fetch(url + path, request)));
+  return [...new Set(responses.map(({ status }) => status))];
+}
+const readV3 = (): Promise<readonly number[]> =>
+  anonymous('/v3/kv/range', { method: 'POST', body: JSON.stringify({ key: btoa('foo') }) });
+
+/** Adds a member that never starts, and removes it again. */
+async function addAndRemove(credentials: string, urls: string): Promise<void> {
+  let added = '';
+  // The cluster refuses a new member until all others have been connected for some seconds.
+  await expect
+    .poll(async () => {
+      const { stdout, stderr } = await etcdctl(`${credentials} member add n4 ${urls}`);
+      added = stdout;
+      return stderr;
+    })
+    .toBe('');
+  const id = /\b[0-9a-f]{12,16}\b/.exec(added)?.[0] ?? '';
+  await expectRefused(`member remove ${id}`, /Insufficient credentials|user name is empty/);
+  expect(await anonymous(`/v2/members/${id}`, { method: 'DELETE' })).toEqual([401]);
+  expect(await etcdctl(`${credentials} member remove ${id}`)).toMatchObject({
+    code: 0,
+    stderr: '',
+  });
+}
+
+describe("the sequence of etcd's authentication guide", () => {
+  it('works as printed, and says that v2 keys stay open to guests', async () => {
+    const steps = [
+      ['role add root', 'Role root created\n'],
+      ['role get root', 'Role: root\nKV Read:\n\t/*\nKV Write:\n\t/*\n'],
+      ['user add root', 'New password: \nUser root created\n', 'pw\n'],
+      ['user grant-role root root', 'Role root is granted to user root\n'],
+      ['user get root', 'User: root\nRoles:  root\n'],
+      ['role add role0', 'Role role0 created\n'],
+      ['role grant-permission role0 readwrite foo', 'Role role0 updated\n'],
+      ['user add user0', 'New password: \nUser user0 created\n', '123\n'],
+      ['user grant-role user0 role0', 'Role role0 is granted to user user0\n'],
+    ];
+    for (const [line = '', stdout = '', input = ''] of steps) {
+      expect(await etcdctl(line, { input }), line).toEqual(printed(stdout));
+    }
+
+    expect(await etcdctl('auth enable')).toEqual({
+      code: 0,
+      stdout: 'Authentication Enabled\n',
+      stderr:
+        'Warning: these v2 keys stay open through the role guest: /* (read, write). To protect them:\n' +
+        "  ETCDCTL_API=2 corral etcdctl -u root role revoke guest --path '/*' --readwrite\n",
+    });
+    expect(await etcdctl('--user=user0:123 put foo bar')).toEqual(printed('OK\n'));
+    expect(await etcdctl('--user=user0:123 get foo')).toEqual(printed('foo\nbar\n'));
+  });
+
+  it('protects v3 keys at every address', async () => {
+    await expectRefused(
+      'get foo',
+      /^Error: {2}v3 API: etcdserver: user name is empty\nIn the v2 API: 100: Key not found .*\n$/,
+    );
+    await expectRefused('put foo other', 'user name is empty');
+    await expectRefused('--user=user0:123 get foo1', 'permission denied');
+    await expectRefused('--user=user0:wrong get foo', 'authentication failed');
+    expect(await readV3()).toEqual([400]);
+  });
+
+  it('protects v2 keys after the command that it suggested', async () => {
+    expect(await etcdctl('set foo of-v2')).toEqual(printed('of-v2\n'));
+
+    const ran = await etcdctl('-u root role revoke guest --path /* --readwrite', { input: 'pw\n' });
+
+    expect(ran).toEqual(printed('Password: \nRole guest updated\n'));
+    await expectRefused('get foo', 'Insufficient credentials');
+    expect(await etcdctl('-u user0:123 get foo')).toEqual(printed('of-v2\n'));
+    await expect.poll(() => anonymous('/v2/keys/foo')).toEqual([401]);
+  });
+
+  it('lets only root manage users', async () => {
+    await expectRefused('user add eve:pw', 'Insufficient credentials');
+    await expectRefused('--user user0:123 user add eve:pw', 'permission denied');
+    await expectRefused('auth disable', 'Insufficient credentials');
+    expect(await etcdctl('--user root:pw user list')).toEqual(printed('root\nuser0\n'));
+  });
+
+  it('lets only root change members', async () => {
+    await expectRefused('member add n4 http://127.0.0.1:1', 'Insufficient credentials');
+    await addAndRemove('-u root:pw', 'http://127.0.0.1:1');
+  });
+
+  it('lets root save a snapshot', async () => {
+    await expectRefused('snapshot save s.db', 'user name is empty');
+    expect(await etcdctl('--user root:pw snapshot save s.db')).toMatchObject({ code: 0 });
+  });
+
+  it('is undone in both APIs by auth disable', async () => {
+    expect(await etcdctl('--user root:pw auth disable')).toEqual(
+      printed('Authentication Disabled\n'),
+    );
+
+    await expect.poll(readV3).toEqual([200]);
+    await expect.poll(() => anonymous('/v2/keys/foo')).toEqual([200]);
+  });
+});
+
+describe('authentication in v3 alone', () => {
+  it('says that v2 keys stay open', async () => {
+    const { code, stdout, stderr } = await etcdctl('auth enable', onV3);
+
+    expect([code, stdout]).toEqual([0, 'Authentication Enabled\n']);
+    expect(stderr).toMatch(/^corral: all keys of the v2 API stay open/);
+    expect(await anonymous('/v2/keys/foo')).toEqual([200]);
+  });
+
+  it('changes no user of v2 without the password', async () => {
+    await expectRefused('user add eve:pw', /user name is empty\nNothing was changed/);
+    expect(await etcdctl('--user root:pw user list')).toEqual(printed('root\nuser0\n'));
+  });
+
+  it.each(['--peer-urls=http://127.0.0.1:1', 'http://127.0.0.1:1'])(
+    'lets only root add a member with %s, and remove it',
+    async (urls) => {
+      await expectRefused(`member add n4 ${urls}`, /Insufficient credentials|user name is empty/);
+      await addAndRemove('--user root:pw', urls);
+    },
+  );
+});
+
+describe('authentication in one API after the other', () => {
+  it('names the keys of guests, and what v3 leaves open', async () => {
+    await etcdctl('--user root:pw auth disable', onV3);
+    await etcdctl('role grant guest --path /pub/* --read', onV2);
+
+    const { code, stderr } = await etcdctl('auth enable', onV2);
+
+    expect(code).toBe(0);
+    expect(stderr).toMatch(/all keys of the v3 API stay open.* Members can be changed through v3/);
+    expect(stderr).toContain('stay open through the role guest: /pub/* (read).');
+  });
+
+  it('still warns of guests when their role takes a password to read', async () => {
+    const { code, stderr } = await etcdctl('auth enable', onV3);
+
+    expect(code).toBe(0);
+    expect(stderr).toMatch(/^corral: the v2 keys of the role guest stay open/);
+    expect(stderr).toMatch(/ETCDCTL_API=2 corral etcdctl.* -u root role get guest\n/);
+  });
+});

@@ -1,0 +1,104 @@
+// Longer runs with a real API server: with controllers, with what a run leaves behind, and a whole search.
+import { execFileSync } from 'node:child_process';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { corralIn, newFolder, processesIn, root } from '../../support/kubernetes/command.js';
+import { programsHere } from '../../support/kubernetes/programs-here.js';
+
+const isHere = programsHere({ hasControllers: true }) !== undefined;
+
+/** Each creation fails where the last run has left its object. */
+const script = `
+import { readFileSync } from 'node:fs';
+import { KubernetesApi } from '${root}/packages/kubernetes/dist/control-plane/api.js';
+const { clusters: [{ cluster }], users: [{ user }] } = JSON.parse(readFileSync(process.env.KUBECONFIG));
+const api = new KubernetesApi({ url: cluster.server, ca: atob(cluster['certificate-authority-data']), ...user });
+await api.ask('POST', '/api/v1/namespaces', { metadata: { name: 'shop', finalizers: ['example.com/never'] } });
+await api.ask('DELETE', '/apis/rbac.authorization.k8s.io/v1/clusterroles/view');
+await api.ask('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+  metadata: { name: 'teas.example.com' },
+  spec: { group: 'example.com', scope: 'Cluster', names: { plural: 'teas', kind: 'Tea' },
+    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }] },
+});
+const [labels, deployments] = [{ app: 'web' }, '/apis/apps/v1/namespaces/default/deployments'];
+const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'none' }] } };
+const { items } = await api.ask('GET', '/api/v1/pods');
+await api.ask('POST', deployments, { metadata: { name: 'web' }, spec: { replicas: 2, selector: { matchLabels: labels }, template } });
+await new Promise((resolve) => api.follow(deployments, ({ object }) => object.status.availableReplicas === 2 && resolve(), new AbortController()));
+const pod = '/api/v1/namespaces/default/pods/' + (await api.ask('GET', '/api/v1/pods')).items[0].metadata.name;
+await api.follow('/api/v1/pods', ({ type, object }) => {
+  // Its node has the last word on a pod that is deleted.
+  if (type === 'ADDED' && pod.endsWith(object.metadata.name)) void api.ask('DELETE', pod);
+  if (type !== 'DELETED') return;
+  console.log(items.length, 'pods before, 2 now');
+  process.exit();
+}, new AbortController());
+`;
+
+it.runIf(isHere)(
+  'pods run with --controllers, and each repeat begins as the first run',
+  async () => {
+    const folder = newFolder();
+    writeFileSync(join(folder, 'test.mjs'), script);
+    const words = ['run', '--kubernetes', '--controllers', '--central', '1', '--repeat', '2'];
+
+    const { code, stdout, stderr } = await corralIn(folder, [...words, '--', 'node', 'test.mjs']);
+
+    expect(stdout, stderr).toBe('0 pods before, 2 now\n'.repeat(2));
+    expect(code).toBe(0);
+    await expect.poll(() => processesIn(folder)).toEqual([]);
+  },
+);
+
+it.runIf(isHere)('programs that envtest has left behind end with the run', async () => {
+  const folder = newFolder();
+  const envtest = ['node', join(root, 'e2e/corpus/kubernetes/envtest.js'), 'leave'];
+
+  const { code } = await corralIn(folder, [
+    'run',
+    '--kubernetes',
+    '--central',
+    '1',
+    '--',
+    ...envtest,
+  ]);
+
+  expect(code).toBe(0);
+  await expect.poll(() => processesIn(folder)).toEqual([]);
+});
+
+it.runIf(isHere)(
+  'a test that shares the client of its mended controller raises no false alarm',
+  async () => {
+    const folder = newFolder();
+    cpSync(join(root, 'examples/operator/node'), folder, { recursive: true });
+    execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: folder });
+    const test = join(folder, 'backups.test.js');
+    writeFileSync(
+      test,
+      readFileSync(test, 'utf8').replace('CORRAL_DIRECT_KUBECONFIG', 'KUBECONFIG'),
+    );
+    writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
+
+    const { code, stdout } = await corralIn(folder, [
+      'try',
+      '--kubernetes',
+      '-o',
+      'json',
+      '--',
+      'node',
+      test,
+    ]);
+
+    expect(JSON.parse(stdout)).toMatchObject({
+      findings: [],
+      ofTest: expect.arrayContaining(['create configmap in default#1']) as unknown,
+      // The controller does not log as a library would, and a retry may as well be the test's.
+      unattributed: expect.arrayContaining([
+        expect.objectContaining({ id: 'create job in default#1=answer-lost' }),
+      ]) as unknown,
+    });
+    expect(code).not.toBe(9);
+  },
+);

@@ -1,0 +1,64 @@
+// Changed code of the store goes into a cluster that serves clients all the while: somebody works on it, or
+// it comes from a release.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { buildComponent, findComponent } from '@corral/cluster/dev';
+import { describe, expect, it } from 'vitest';
+import { putStore, versions } from '../../support/other-code.js';
+import { TreeCopy } from '../../support/tree-copy.js';
+import { World } from '../../support/world.js';
+
+const component = 'kv-raft';
+const repository = join(import.meta.dirname, '../../..');
+const stored = join(repository, 'e2e/corpus/released/697853d-etcd2.mjs.gz');
+
+describe('hacking', () => {
+  it('one node runs other code than its cluster, over a restart, until it is taken away', async () => {
+    await using world = await World.share({ workers: 1 });
+    using tree = new TreeCopy();
+    tree.edit('packages/kv-raft/src/config/version.ts', `'3.6.14'`, `'3.6.77'`);
+    const follower = (await world.cluster.resolve('follower')).name;
+
+    await putStore(world, tree, [follower]);
+    const mixed = await versions(world);
+    await world.cluster.act(follower, 'restart');
+    await world.healthy();
+    const restarted = await versions(world);
+    await world.cluster.dev({ component, text: undefined });
+
+    const others = ['n1', 'n2', 'n3'].filter((name) => name !== follower);
+    for (const seen of [mixed, restarted]) {
+      expect(seen[follower]).toBe('3.6.77');
+      expect(others.map((name) => seen[name])).toEqual(['3.6.14', '3.6.14']);
+    }
+    expect(new Set(Object.values(await versions(world)))).toEqual(new Set(['3.6.14']));
+  });
+
+  it('rolls from release 697853d to this version without a lost write', async () => {
+    // The release cannot read what others have written with the v3 API.
+    await using world = await World.boot({ workers: 1 });
+    const { cluster } = world;
+    await cluster.dev({ component, text: gunzipSync(readFileSync(stored)).toString() });
+    const load = await world.load();
+    await load.progress(50);
+    const follower = (await cluster.resolve('follower')).name;
+    const { text } = await buildComponent(findComponent(component), repository);
+
+    await cluster.dev({ component, text, nodes: [follower] });
+    const mixed = (await cluster.status()).nodes.map(({ dev }) => dev['etcd2']);
+    await load.progress(50);
+    // Then the one that leads is of the older version, and the next leader may be of either.
+    await cluster.dev({ component, text: undefined });
+    await load.progress(50);
+    await load.halt();
+
+    expect(new Set(mixed).size).toBe(2);
+    const { state, nodes } = await cluster.status();
+    expect([state, ...nodes.map(({ dev }) => dev)]).toEqual(['healthy', {}, {}, {}, {}]);
+    const check = await world.expectNothingLost(load);
+    // The release closes its connections 100 ms after it was told to stop. On a busy machine a write may be on
+    // its way then: its outcome is unknown, which is no loss.
+    expect(check.notTaken, load.failures.join('\n')).toBe(0);
+  });
+});

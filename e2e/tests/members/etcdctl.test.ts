@@ -1,0 +1,153 @@
+// `corral etcdctl` on the cluster of a bare `corral up`, which serves the v2 and the v3 API from separate stores.
+import { existsSync } from 'node:fs';
+import { tellNotTested } from '@corral/kit/testing';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { DefaultCluster } from '../../support/default-cluster.js';
+import type { Ran, RunOptions } from '../../support/default-cluster.js';
+
+const realEtcdctl = '/usr/bin/etcdctl';
+if (!existsSync(realEtcdctl)) tellNotTested(`etcd's etcdctl under corral run: no ${realEtcdctl}`);
+
+let cluster: DefaultCluster;
+beforeAll(async () => {
+  cluster = await DefaultCluster.up();
+});
+afterAll(() => cluster[Symbol.asyncDispose]());
+
+const etcdctl = (line: string, options?: RunOptions): Promise<Ran> =>
+  cluster.run(['corral', 'etcdctl', ...line.split(' ')], options);
+const printed = (stdout: string): Ran => ({ code: 0, stdout, stderr: '' });
+const saved = expect.objectContaining({ code: 0, stdout: 'Snapshot saved at s.db\n' }) as Ran;
+
+describe('with all members up', () => {
+  it('runs a script written for v2', async () => {
+    expect(await etcdctl('set /app/color blue')).toEqual(printed('blue\n'));
+    expect(await etcdctl('get /app/color')).toEqual(printed('blue\n'));
+    expect(await etcdctl('ls /app')).toEqual(printed('/app/color\n'));
+    expect(await etcdctl('get /app/none')).toMatchObject({
+      code: 4,
+      stderr: expect.stringMatching(/^Error: {2}100: Key not found \(\/app\/none\)/) as string,
+    });
+    expect((await etcdctl('member list')).stdout).toMatch(
+      /^([0-9a-f]+: name=\S+ peerURLs=\S+ clientURLs=\S+ isLeader=(true|false)\n){3}$/,
+    );
+  });
+
+  it.each([
+    ['corral etcdctl', ['corral', 'etcdctl']],
+    ["a worker's proxy", ['corral', 'exec', 'w1', '--', 'etcdctl', '--no-sync']],
+  ])('watches both APIs through %s, and exits after a change in v2', async (_, command) => {
+    const watch = cluster.start([...command, 'watch', 'hello']);
+    let ran: Ran | undefined;
+    void watch.exited.then((result) => (ran = result));
+    try {
+      // A watch does not say when it has begun.
+      await expect
+        .poll(async () => (await etcdctl('put hello again'), watch.output.stdout))
+        .toContain('PUT\nhello\nagain\n');
+      await expect.poll(async () => (await etcdctl('set hello there'), ran?.code)).toBe(0);
+
+      expect(ran?.stdout).toMatch(/^(PUT\nhello\nagain\n)+there\n$/);
+      expect(ran?.stderr).toBe('');
+    } finally {
+      await watch.stop();
+    }
+  });
+
+  it('saves a snapshot, unless the user names several endpoints', async () => {
+    const two = cluster.urls.slice(1).join(',');
+
+    expect(await etcdctl('snapshot save s.db')).toEqual(printed('Snapshot saved at s.db\n'));
+    expect((await etcdctl(`--endpoints ${two} snapshot save t.db`)).stderr).toContain(
+      'must be requested to one selected node',
+    );
+  });
+
+  it('reads a snapshot file without a cluster', async () => {
+    const ran = await etcdctl('snapshot status s.db', { variables: { CORRAL_NAME: 'none' } });
+
+    expect(ran).toEqual(printed(expect.stringMatching(/^[0-9a-f]+, \d+, \d+, /) as string));
+  });
+
+  it('uses the endpoint of --peers in place of its own', async () => {
+    const [, url = ''] = cluster.urls;
+
+    const { stderr } = await etcdctl(`--debug --no-sync --peers ${url} ls`);
+
+    expect(stderr).toContain(`Cluster-Endpoints: ${url}\n`);
+  });
+
+  it("moves the leader through a worker's proxy", async () => {
+    const { nodes, leader } = await cluster.status();
+    const next = nodes.find(({ name, role }) => role === 'central' && name !== leader);
+
+    // Twice, since a proxy may happen to forward to the leader.
+    for (const target of [next, nodes.find(({ name }) => name === leader)]) {
+      const id = target?.memberId ?? '';
+      const said = await cluster.corral('exec', 'w1', '--', 'etcdctl', 'move-leader', id);
+      expect(said).toMatch(new RegExp(`^Leadership transferred from \\w+ to ${id}\n$`));
+    }
+  });
+});
+
+describe('with the first member down', () => {
+  /** As `corral env` has left them, with the dead member first. */
+  const script = (line: string): Promise<Ran> => {
+    const urls = cluster.urls.join(',');
+    const variables = { ETCDCTL_ENDPOINTS: urls, CORRAL_ETCDCTL_ENDPOINTS: urls };
+    return cluster.run(['etcdctl', ...line.split(' ')], { variables });
+  };
+  beforeAll(async () => {
+    await etcdctl('put only-in-v3 here');
+    await cluster.corral('fault', 'kill', 'n1');
+    await cluster.corral('wait', 'leader');
+  });
+
+  it('saves a snapshot', async () => {
+    expect(await etcdctl('snapshot save s.db')).toEqual(saved);
+    expect(await script('snapshot save s.db')).toEqual(printed('Snapshot saved at s.db\n'));
+  });
+
+  it('moves the leader', async () => {
+    const { nodes, leader } = await cluster.status();
+    const next = nodes.find(({ name }) => name === (leader === 'n2' ? 'n3' : 'n2'));
+
+    expect(await script(`move-leader ${next?.memberId ?? ''}`)).toMatchObject({ code: 0 });
+  });
+
+  it.runIf(existsSync(realEtcdctl))("saves one with etcd's etcdctl under corral run", async () => {
+    const commands = '"$0" fault kill n1 && "$0" wait leader && etcdctl snapshot save r.db';
+    const corral = (await cluster.run(['sh', '-c', 'command -v corral'])).stdout.trim();
+    const variables = { PATH: `/usr/bin:${process.env['PATH'] ?? ''}` };
+
+    const ran = await cluster.run([corral, 'run', '--', 'sh', '-c', commands, corral], {
+      variables,
+    });
+
+    expect(ran.stdout, ran.stderr).toContain('Snapshot saved at r.db\n');
+  });
+});
+
+describe('without a quorum', () => {
+  beforeAll(() => cluster.corral('fault', 'kill', 'n2'));
+
+  it.concurrent('reports the real error for a v3 key', async () => {
+    const { code, stderr } = await etcdctl('get only-in-v3');
+
+    expect(code).toBe(4);
+    expect(stderr).toMatch(/^Error: {2}v3 API: .*(deadline exceeded|timed out|no leader)/);
+    expect(stderr).toContain('has no quorum');
+    expect(stderr).not.toContain('Key not found');
+  });
+
+  it.concurrent('still reads a v2 key', async () => {
+    expect(await etcdctl('get /app/color')).toEqual(printed('blue\n'));
+  });
+
+  it.concurrent('saves a snapshot of the last member, with a warning', async () => {
+    const ran = await etcdctl('snapshot save s.db');
+
+    expect(ran).toEqual(saved);
+    expect(ran.stderr).toContain('may lack the latest writes');
+  });
+});

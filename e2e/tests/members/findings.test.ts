@@ -1,0 +1,135 @@
+// A finding of `corral try`, pasted into the tests of examples/jobs: they fail with the service as it is, and pass with
+// the mended one. In Go, in Python, and with the test library.
+import { execFile, execFileSync } from 'node:child_process';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { sharedTest } from '@corral/cluster/vitest';
+import { tellNotTested } from '@corral/kit/testing';
+import { afterAll, describe, expect, it, vi } from 'vitest';
+
+const root = join(import.meta.dirname, '../../..');
+const scratch = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
+afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+
+/** As the finding prints it for tests. */
+const found = 'Txn: *jobs/0';
+/** Debian's source of etcd, with its client. */
+const goSources = '/usr/share/gocode';
+
+/** The example in a folder of its own. */
+function copyOf(language: string, isMended: boolean): string {
+  const folder = join(scratch, `${language}${isMended ? '-mended' : ''}`);
+  cpSync(join(root, 'examples/jobs', language), folder, { recursive: true });
+  if (isMended) execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: folder });
+  return folder;
+}
+
+type Language = {
+  readonly helper: string;
+  readonly test: string;
+  readonly paste: (request: string, test: string) => string;
+  readonly command: readonly string[];
+  readonly needs: string;
+  readonly isHere: boolean;
+};
+
+const languages: Readonly<Record<string, Language>> = {
+  go: {
+    helper: 'corral_test.go',
+    test: 'jobs_test.go',
+    paste: (request, test) =>
+      test.replace('letters, err :=', `corralFailNext(t, "${request}", "answer-lost")\n$&`),
+    command: ['go', 'test', '.'],
+    needs: 'golang-go golang-etcd-server-dev',
+    isHere: existsSync(`${goSources}/src/go.etcd.io/etcd/clientv3`),
+  },
+  python: {
+    helper: 'corral.py',
+    test: 'test_jobs.py',
+    paste: (request, test) =>
+      `import corral\n${test}`.replace(
+        'self.assertEqual',
+        `with corral.fail_next("${request}", "answer-lost"): $&`,
+      ),
+    command: ['/usr/bin/python3', '-m', 'unittest', 'test_jobs'],
+    needs: 'python3-etcd3',
+    isHere: existsSync('/usr/lib/python3/dist-packages/etcd3'),
+  },
+};
+
+/** Gives the exit code and the output of its tests. */
+function testWith(name: string, isMended: boolean): Promise<{ code: unknown; output: string }> {
+  const { helper, test, paste, command } = languages[name] as Language;
+  const folder = copyOf(name, isMended);
+  // The package is named in the helper, and Debian has the client of Go under a former name.
+  const edited = (text: string): string =>
+    text.replace('package yours', 'package jobs').replace('etcd/client/v3', 'etcd/clientv3');
+  cpSync(join(root, 'examples/testing', helper), join(folder, helper));
+  for (const file of [helper, test.replace('_test', '').replace('test_', '')])
+    writeFileSync(join(folder, file), edited(readFileSync(join(folder, file), 'utf8')));
+  const pasted = paste(found, readFileSync(join(folder, test), 'utf8'));
+  writeFileSync(join(folder, test), pasted);
+  const env = {
+    ...process.env,
+    CORRAL_HOME: join(scratch, 'home'),
+    CORRAL_RUNTIME: 'process',
+    GO111MODULE: 'off',
+    GOPATH: goSources,
+    // The client takes long to compile, for other tests too.
+    GOCACHE: join(root, '.cache/go'),
+  };
+  return new Promise((resolve) => {
+    const words = ['run', '--', ...command];
+    const options = { cwd: folder, env };
+    execFile(join(root, 'packages/cli/bin/corral'), words, options, (error, stdout, stderr) =>
+      resolve({ code: error === null ? 0 : error.code, output: stdout + stderr }),
+    );
+  });
+}
+
+describe.each(Object.keys(languages))('a finding in a test in %s', (name) => {
+  const { isHere, needs } = languages[name] as Language;
+  if (!isHere) tellNotTested(`findings in ${name} are not tested here: apt-get install ${needs}`);
+
+  it.runIf(isHere)('fails while a lost answer loses a letter', async () => {
+    const { code, output } = await testWith(name, false);
+
+    expect(code).toBe(1);
+    expect(output).toMatch(/\[["']to Bob["'],? ["']to Cid["']\]/);
+  });
+
+  it.runIf(isHere)('passes with the mended service', async () => {
+    const { code, output } = await testWith(name, true);
+
+    expect(code, output).toBe(0);
+  });
+});
+
+describe('a finding in a test with the test library', () => {
+  sharedTest.for([
+    ['fails while a lost answer loses a letter', false, ['to Bob', 'to Cid']],
+    ['passes with the mended service', true, ['to Ann', 'to Bob', 'to Cid']],
+  ] as const)('%s', async ([, isMended, letters], { cluster }) => {
+    const folder = copyOf('node', isMended);
+    writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
+    symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
+    const { work } = (await import(join(folder, 'jobs.js'))) as { work: () => Promise<string[]> };
+    await using etcd = await cluster.etcd3();
+    for (const [i, name] of ['Ann', 'Bob', 'Cid'].entries()) await etcd.put(`jobs/${i}`, name);
+    vi.stubEnv('ETCD_ENDPOINTS', (await cluster.witnessed()).join(','));
+
+    const failure = await cluster.failNext(found, 'answer-lost');
+
+    expect(await work()).toEqual(letters);
+    expect(await failure.hit()).toMatchObject({ answer: 'condition held' });
+  });
+});

@@ -1,0 +1,64 @@
+// `corral try --kubernetes` with default flags on a Ginkgo suite, with a real Ginkgo and a real API server.
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { ginkgoHere } from '@corral/kit/testing';
+import { freePort } from '@corral/witness';
+import { expect, it, vi } from 'vitest';
+import { corralIn, newFolder, root } from '../../support/kubernetes/command.js';
+import { programsHere } from '../../support/kubernetes/programs-here.js';
+
+const ginkgo = programsHere({ hasControllers: false }) && ginkgoHere();
+
+type Fault = { readonly id: string };
+type Ranked = Fault & { readonly evidence: string; readonly alike: readonly Fault[] };
+type Report = Record<'findings' | 'toReview', readonly Ranked[]> & {
+  readonly survived: readonly Fault[];
+};
+
+it.runIf(ginkgo !== undefined)(
+  "finds the bug that no spec asserts, blames no short wait, and spares the test's requests",
+  async () => {
+    const folder = newFolder();
+    cpSync(join(root, 'e2e/corpus/kubernetes/ginkgo'), folder, { recursive: true });
+    await ginkgo?.build(folder);
+    const port = await freePort();
+    vi.stubEnv('METRICS_PORT', String(port));
+
+    const { code, stdout, stderr } = await corralIn(folder, [
+      'try',
+      '--kubernetes',
+      '--jobs',
+      '4',
+      '-o',
+      'json',
+      '--',
+      './suite.test',
+    ]);
+
+    const report = JSON.parse(stdout) as Report;
+    expect(report, stderr).toMatchObject({
+      findings: [
+        {
+          test: 'an order gets done',
+          name: 'patch configmap tea',
+          evidence: 'changed-state',
+          differences: [{ object: 'ConfigMap tea', what: 'data.lastError', expected: '(not set)' }],
+        },
+      ],
+      ofTest: [],
+      unattributed: [],
+    });
+    expect(report.toReview).toContainEqual(
+      expect.objectContaining({
+        evidence: 'short-wait',
+        assertion: expect.objectContaining({ file: 'operator_test.go', line: 49 }) as unknown,
+      }),
+    );
+    const ranked = [...report.findings, ...report.toReview];
+    const tried = [...ranked, ...ranked.flatMap(({ alike }) => alike), ...report.survived];
+    expect(tried.filter(({ id }) => /^(create|get|delete) /.test(id))).toEqual([]);
+    expect(stderr).toContain(`one job at a time: the tests listen on port ${port}`);
+    expect(code).toBe(9);
+  },
+  330_000,
+);

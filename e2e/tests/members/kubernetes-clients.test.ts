@@ -1,0 +1,97 @@
+// Clients other than client-go with a real API server, and suites that bypass it.
+import { spawnSync } from 'node:child_process';
+import { cpSync, existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { tellNotTested } from '@corral/kit/testing';
+import { describe, expect, it } from 'vitest';
+import { corralIn, newFolder, root } from '../../support/kubernetes/command.js';
+import { programsHere } from '../../support/kubernetes/programs-here.js';
+
+type Watched = { readonly messages: readonly string[] };
+
+const isHere = programsHere({ hasControllers: false }) !== undefined;
+const run = ['run', '--kubernetes', '--central', '1'];
+const repository = '/usr/share/maven-repo';
+
+/** Empty where something is missing, which is told. */
+function mavenCommand(): readonly string[] {
+  const plugins = ['resources', 'compiler', 'surefire'];
+  const pathOf = (name: string): string =>
+    join(repository, `org/apache/maven/plugins/maven-${name}-plugin`);
+  const isInstalled =
+    [...plugins.map(pathOf), join(repository, 'junit/junit')].every((path) => existsSync(path)) &&
+    spawnSync('sh', ['-c', 'command -v mvn && command -v javac']).status === 0;
+  if (!isInstalled) {
+    tellNotTested(
+      "Maven, a JDK, or Debian's JUnit and Maven plugins are not installed: an operator in Java is not tested",
+    );
+    return [];
+  }
+  const versions = plugins.map((name) => {
+    const all = readdirSync(pathOf(name)).filter((version) => /^[\d.]+$/.test(version));
+    return `-D${name}.version=${all.toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]}`;
+  });
+  // Debian's Surefire waits for ten seconds after a JVM that it has forked.
+  const options = ['-q', '-o', `-Dmaven.repo.local=${repository}`, '-DforkCount=0', ...versions];
+  return ['env', 'MAVEN_OPTS=-XX:TieredStopAtLevel=1', 'mvn', ...options, 'test'];
+}
+
+describe.runIf(isHere)('corral run --kubernetes', () => {
+  it('passes repeated headers on, and faults watches over WebSocket as the server would', async () => {
+    const folder = newFolder();
+    cpSync(join(root, 'e2e/corpus/kubernetes/java'), folder, { recursive: true });
+    const maven = mavenCommand();
+    const command = ['node', join(root, 'e2e/corpus/kubernetes/clients.js'), ...maven];
+
+    const { code, stdout, stderr } = await corralIn(folder, [...run, '--', ...command]);
+
+    expect(code, stderr).toBe(0);
+    const seen = JSON.parse(stdout) as Record<'expired' | 'reallyExpired', Watched>;
+    const closed = { code: 1000, protocol: 'x' };
+    const hit = { hit: { request: expect.stringContaining('watch configmaps') as unknown } };
+    expect(seen, stderr).toMatchObject({
+      user: { groups: ['a', 'b', 'system:authenticated'], extra: { scopes: ['x', 'y'] } },
+      warnings: [expect.stringContaining('one'), expect.stringContaining('two')],
+      timedOut: { ...closed, messages: [expect.stringContaining('"ADDED"')] },
+      ended: { ...closed, messages: [] },
+      reallyExpired: { ...closed, messages: [expect.stringContaining('"code":410')] },
+      expired: closed,
+      ...(maven.length > 0 && { operator: { code: 0, faults: [hit, hit] } }),
+    });
+    const masked = ({ messages }: Watched): string =>
+      messages.join().replace(/"message":".+?"/, '');
+    expect(masked(seen.expired)).toBe(masked(seen.reallyExpired));
+  });
+
+  it('--fault fails for tests that pass without a request to its API server', async () => {
+    const words = [...run, '--fault', 'kill n1', '--', 'echo', 'passed'];
+
+    const { code, stdout, stderr } = await corralIn(newFolder(), words);
+
+    expect([code, stdout]).toEqual([1, 'passed\n']);
+    expect(stderr).toContain("no request reached Corral's API server");
+    expect(stderr).toContain('DownloadBinaryAssets');
+  });
+
+  it('--fault fails where only the first run sends requests', async () => {
+    const cached = `
+      if (fs.existsSync('cached')) process.exit();
+      fs.writeFileSync('cached', '');
+      const { cluster } = JSON.parse(fs.readFileSync(process.env.KUBECONFIG)).clusters[0];
+      const ca = atob(cluster['certificate-authority-data']);
+      https.get(cluster.server + '/version', { ca }, () => process.exit());`;
+    const words = [...run, '--repeat', '2', '--fault', 'kill n1', '--', 'node', '-e', cached];
+
+    const { code, stderr } = await corralIn(newFolder(), words);
+
+    expect(code, stderr).toBe(1);
+    expect(stderr).toContain("only earlier runs sent requests to Corral's API server");
+  });
+
+  it('says nothing of requests without --fault', async () => {
+    const { code, stderr } = await corralIn(newFolder(), [...run, '--', 'true']);
+
+    expect(code, stderr).toBe(0);
+    expect(stderr).not.toContain('no request reached');
+  });
+});

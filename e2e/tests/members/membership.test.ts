@@ -1,0 +1,154 @@
+// Members that come, go and come back, and discovery with more machines than seats.
+import { readFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { describe, expect, it } from 'vitest';
+import { World, centralNames } from '../../support/world.js';
+
+/** The same cloud-config for all five: who comes too late finds no seat. */
+const file = join(import.meta.dirname, '../../../examples/article/central.yaml');
+const config = { file, text: readFileSync(file, 'utf8') };
+const threeSeats = { cloudConfigs: { central: config, worker: config } };
+
+describe('membership', () => {
+  it('discovery with size 3 and five machines: two become proxies', async () => {
+    await using world = await World.share(threeSeats);
+    const load = await world.load(['w1', 'w2', 'n1']);
+    await load.progress(60, 10_000);
+    await load.halt();
+
+    for (const name of ['w1', 'w2']) {
+      const status = await world.cluster.status();
+      const [url = ''] = status.nodes.find((node) => node.name === name)?.clientUrls ?? [];
+      const answer = await fetch(`${url}/v2/config/local/proxy`);
+      const { endpoints } = (await answer.json()) as { readonly endpoints: readonly string[] };
+      const hosts = new Set(endpoints.map((endpoint) => new URL(endpoint).hostname));
+      expect(hosts.size).toBe(3);
+    }
+    const client = await world.client(['n1']);
+    expect((await client.members.list()).length).toBe(3);
+    await world.expectNothingLost(load);
+  });
+
+  it('all nodes killed and started keep every acknowledged write and their identities', async () => {
+    await using world = await World.share(threeSeats);
+    const before = await world.cluster.status();
+    const load = await world.load(['n1', 'n2', 'n3', 'w1']);
+    await load.progress(60, 15_000);
+
+    await Promise.all(before.nodes.map((node) => world.cluster.kill(node.name)));
+    await load.halt();
+    await world.cluster.heal();
+    await world.healthy();
+
+    const after = await world.cluster.status();
+    const ids = (status: typeof after): unknown =>
+      status.nodes.map((node) => [node.name, node.memberId]);
+    expect(ids(after)).toEqual(ids(before));
+    await world.expectNothingLost(load);
+  });
+
+  it('a stopped cluster starts again with its members, data and proxies', async () => {
+    await using world = await World.share(threeSeats);
+    const load = await world.load(['n1', 'w1']);
+    await load.progress(30, 10_000);
+    await load.halt();
+    const before = await world.cluster.status();
+
+    await world.cluster.stop();
+    await world.cluster.start();
+    await world.healthy();
+
+    const after = await world.cluster.status();
+    const ids = (status: typeof after): unknown => status.nodes.map((node) => node.memberId);
+    expect(ids(after)).toEqual(ids(before));
+    await world.expectNothingLost(load);
+  });
+
+  it('members grow from one to three, are replaced and shrink to one, and no request of a client that knows all endpoints fails', async () => {
+    await using world = await World.boot({ central: 1, workers: 0 });
+    // Writes wait for a leader; a read asks each endpoint for a part of its time only, gone ones too.
+    const load = await world.load(undefined, { mix: { set: 1 } });
+    await load.progress(30, 10_000);
+    // A client learns of a member when it is there; one that has left is still among its endpoints.
+    const grow = async (): Promise<void> => {
+      await world.cluster.addNode('central');
+      await load.learn();
+      await load.progress(20, 10_000);
+    };
+    const shrink = async (name: string): Promise<void> => {
+      await world.cluster.removeNode(name);
+      await load.progress(20, 10_000);
+    };
+
+    for (let size = 1; size < 3; size += 1) await grow();
+    const three = (await world.cluster.status()).nodes.map(({ name }) => name);
+    // A follower and the leader are replaced; then they leave one after another, leaders included.
+    await shrink((await world.cluster.resolve('follower')).name);
+    await grow();
+    await shrink((await world.leader()).name);
+    await grow();
+    for (let size = 3; size > 1; size -= 1) await shrink((await world.leader()).name);
+    await load.halt();
+
+    const { nodes, state } = await world.cluster.status();
+    expect(three).toHaveLength(3);
+    expect([nodes.length, state]).toEqual([1, 'healthy']);
+    const check = await world.expectNothingLost(load);
+    expect(check.unknown + check.notTaken, load.failures.join('; ')).toBe(0);
+  });
+
+  it('a follower that missed a snapshot catches up by it', async () => {
+    const central = {
+      file: 'small-snapshots.yaml',
+      text: `#cloud-config
+
+coreos:
+  etcd2:
+    discovery: https://discovery.etcd.io/small-snapshots
+    advertise-client-urls: http://$private_ipv4:2379
+    initial-advertise-peer-urls: http://$private_ipv4:2380
+    listen-client-urls: http://$private_ipv4:2379
+    listen-peer-urls: http://$private_ipv4:2380
+    snapshot-count: 200
+`,
+    };
+    await using world = await World.boot({ workers: 0, cloudConfigs: { central } });
+    const [leader = '', first = '', second = ''] = centralNames(await world.cluster.status());
+    await world.cluster.kill(second);
+    const load = await world.load([leader, first]);
+    await load.progress(20, 10_000);
+    const { clientUrls } = await world.cluster.resolve(leader);
+
+    // More than a snapshot and the 5,000 entries that stay behind it; what waits for the disk shares one sync.
+    const taken = await Promise.all(
+      Array.from({ length: 40 }, () => writeInARow(clientUrls[0] ?? '', 150)),
+    );
+    await load.halt();
+    await world.cluster.heal();
+    await world.healthy(30_000);
+
+    const client = await world.client([leader]);
+    await client.keys.set('/last', 'entry');
+    await world.everywhere('/last', 'entry');
+    const node = await world.cluster.resolve(second);
+    const log = world.cluster
+      .access(node, process.env)
+      .log({ unit: 'etcd2.service', follow: false });
+    const lines = (await log.more()).map(({ text }) => text);
+    log.close();
+    expect(taken.reduce((sum, count) => sum + count)).toBe(6_000);
+    expect(lines.join('\n')).toContain('restored snapshot of the leader');
+    await world.expectNothingLost(load);
+  });
+});
+
+/** Writes by one connection that asks for all of them at once; gives how many were taken. */
+async function writeInARow(url: string, count: number): Promise<number> {
+  const { hostname, port } = new URL(url);
+  const socket = connect(Number(port), hostname);
+  const request = 'PUT /v2/keys/many?value=x HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n';
+  socket.write(`${request}\r\n`.repeat(count - 1) + `${request}Connection: close\r\n\r\n`);
+  return (await text(socket)).match(/^HTTP\/1\.1 20[01]/gm)?.length ?? 0;
+}

@@ -1,0 +1,63 @@
+// `corral run` and `corral try` with a real API server: as envtest starts it, and as one that stays up.
+import { cpSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { corralIn, newFolder, processesIn, root } from '../../support/kubernetes/command.js';
+import { programsHere } from '../../support/kubernetes/programs-here.js';
+
+const isHere = programsHere({ hasControllers: false }) !== undefined;
+const run = ['run', '--kubernetes', '--central', '1'];
+
+describe.runIf(isHere)('with an API server', () => {
+  it('envtest runs behind the witness, on the cluster, and its users stay who they are', async () => {
+    const folder = newFolder();
+    const envtest = join(root, 'e2e/corpus/kubernetes/envtest.js');
+
+    const { code, stdout, stderr } = await corralIn(folder, [...run, '--', 'node', envtest]);
+
+    expect(code, stderr).toBe(0);
+    expect(JSON.parse(stdout)).toMatchObject({
+      hasHelp: true,
+      username: 'ann',
+      groups: ['cooks', 'guests', 'system:authenticated'],
+      // Refused by fail-next, taken, and forbidden to a user without rights and to nobody.
+      created: [503, 201, 403, 403],
+      isInCluster: true,
+      codes: [0, expect.anything()],
+    });
+    await expect.poll(() => processesIn(folder)).toEqual([]);
+  });
+
+  it('corral try finds the old cache of the example', async () => {
+    const folder = newFolder();
+    cpSync(join(root, 'examples/operator/node'), folder, { recursive: true });
+    writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
+    const failure = 'create job in default#1=stale-cache';
+
+    const { code, stdout } = await corralIn(folder, [
+      'try',
+      '--kubernetes',
+      '--only',
+      failure,
+      '--',
+      'node',
+      'backups.test.js',
+    ]);
+
+    expect(stdout).toContain("The operator's cache was stale");
+    expect(stdout).toContain(`corral try --only '${failure}' --kubernetes -- node backups.test.js`);
+    expect(code).toBe(9);
+  });
+});
+
+it.each([
+  [['run', '--controllers'], 'add --kubernetes'],
+  [['try', '--kubernetes', '--tls'], 'always speaks TLS'],
+  [['try', '--operator', 'shop'], 'add --kubernetes'],
+  [['try', '--kubernetes', '--only', 'a#1=no-leader'], 'stale-cache'],
+])('refuses %j before it boots anything', async (words, why) => {
+  const { code, stderr } = await corralIn(newFolder(), [...words, '--', 'true']);
+
+  expect(stderr).toContain(why);
+  expect(code).toBe(2);
+});

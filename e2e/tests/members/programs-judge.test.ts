@@ -1,0 +1,64 @@
+// How `npm run trial:programs` and `trial:operators` judge the reports of `corral try`.
+import { describe, expect, it } from 'vitest';
+import { isSuccess, judge, textOf } from '../../tools/programs/judge.js';
+import type { Result } from '../../tools/programs/judge.js';
+import { trialOf } from '../../tools/programs/trial.js';
+import type { Report, Trial } from '../../tools/programs/trial.js';
+
+const fault = (kind: string): { id: string; kind: string } => ({ id: `Put a#1=${kind}`, kind });
+
+function played(exitCode: number, report: Partial<Report>): Trial {
+  const empty = { findings: [], survived: [], unclear: [], missed: [], untried: [] };
+  return trialOf({ verdict: 'survived', ...empty, ...report }, exitCode, '1 s');
+}
+
+function broken(kind: string, ...alike: string[]): Trial {
+  return played(9, { verdict: 'broken', findings: [{ ...fault(kind), alike: alike.map(fault) }] });
+}
+
+const survived = [fault('refused')];
+const program = { exposedBy: ['answer-lost'] };
+
+describe('a planted bug', () => {
+  it.each([
+    ['found', 'a finding of its kind', broken('answer-lost')],
+    ['found', 'its kind among the alike faults', broken('refused', 'answer-lost')],
+    ['missed', 'a finding of another kind', broken('late-start')],
+    ['missed', 'its kind only to review', played(6, { toReview: [fault('answer-lost')] })],
+  ])('is %s with %s', (result, _, buggy) => {
+    expect(judge(program, buggy, played(0, { survived }))).toBe(result);
+  });
+});
+
+describe('a fixed program', () => {
+  const passedUp = [fault('no-leader')];
+
+  it.each([
+    ['alarm', 'a finding', broken('refused')],
+    ['unproven', 'nothing tried', played(6, { verdict: 'untested' })],
+    ['unproven', 'too little tried', played(6, { verdict: 'untested', survived })],
+    ['unproven', 'every error passed up', played(0, { verdict: 'passed-up', passedUp })],
+    ['found', 'some faults survived', played(0, { verdict: 'passed-up', passedUp, survived })],
+  ])('gives %s with %s', (result, _, fixed) => {
+    expect(judge(program, broken('answer-lost'), fixed)).toBe(result);
+  });
+
+  it('shows every rank in the table', () => {
+    const trial = played(6, { verdict: 'untested', survived, passedUp, toReview: passedUp });
+    expect(textOf(trial)).toBe(
+      '1 survived; 1 to review; 1 passed up; verdict untested, exit code 6',
+    );
+  });
+});
+
+it.each<[Result[], number, boolean]>([
+  [['found', 'not tried'], 0, true],
+  [['missed'], 0, false],
+  [['found', 'missed'], 1, true],
+  [['found', 'unproven'], 1, false],
+  [['found', 'alarm'], 1, false],
+  [['found', 'broke off'], 1, false],
+  [['not tried'], 0, false],
+])('a series of %j with %i misses allowed succeeds: %s', (results, missedMax, expected) => {
+  expect(isSuccess(results, missedMax)).toBe(expected);
+});

@@ -1,0 +1,13 @@
+// The verdict on trials of published programs.
+import { expect, it } from 'vitest';
+import { surprisesIn } from '../../tools/published/published.js';
+
+it.each([
+  [['a', 'b'], { found: ['a', 'b', 'c'], survived: 1 }, []],
+  [['a', 'b'], { found: ['b'], survived: 9 }, ['no longer a']],
+  [[], { found: [], survived: 13 }, []],
+  [[], { found: ['a'], survived: 12 }, ['now a']],
+  [[], { found: [], survived: 0 }, ['it survived nothing']],
+])('%j are known to break it, %j came: %j', (breaks, trial, surprises) => {
+  expect(surprisesIn({ breaks }, trial)).toEqual(surprises);
+});

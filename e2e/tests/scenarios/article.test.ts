@@ -1,0 +1,27 @@
+// The article's cloud-config of a single node, as printed. failover.test.ts boots the other two.
+import { readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { articleFile } from '../../support/article.js';
+import { World } from '../../support/world.js';
+
+// On containers it is another story: containers.test.ts.
+describe("the article's core-01 on process nodes", () => {
+  it('core-01.yaml boots a node of that name; Docker alone is skipped, with the reason', async () => {
+    const cloudConfigs = { central: articleFile('core-01.yaml') };
+
+    await using world = await World.boot({ central: 1, workers: 0, cloudConfigs });
+
+    const [node] = (await world.cluster.status()).nodes;
+    expect(node?.name).toBe('core-01');
+    const written = join(node?.root ?? '', 'etc/conf.d/nfs');
+    expect(readFileSync(written, 'utf8')).toBe('OPTS_RPC_MOUNTD=""\n');
+    expect(statSync(written).mode & 0o777).toBe(0o644);
+    const skipped = (node?.units ?? []).filter((unit) => unit.state === 'skipped');
+    expect(skipped.map((unit) => unit.name).sort()).toEqual([
+      'docker-tcp.socket',
+      'docker.service',
+    ]);
+    for (const unit of skipped) expect(unit.reason).toMatch(/Docker/);
+  });
+});

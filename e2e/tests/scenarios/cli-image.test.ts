@@ -1,0 +1,83 @@
+// The image of the `corral` command. Apart from the other images, since it is built on a Debian from a mirror.
+import { findTool, systemFolders } from '@corral/kit';
+import { tellNotTested } from '@corral/kit/testing';
+import { createContainer } from '@corral/images/engine';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { engineForImages, filesOf, useImages } from '../../support/images.js';
+
+const engine = await engineForImages();
+const canBuild = findTool('mmdebstrap', process.env, systemFolders) !== undefined;
+if (engine !== undefined && !canBuild) {
+  tellNotTested('the cli image is not tested here: mmdebstrap is not installed');
+}
+
+describe.runIf(engine !== undefined && canBuild)('the cli image', () => {
+  const image = useImages(engine!, ['cli']);
+
+  /** Its output; fails unless it exits with 0. */
+  async function run(options: Parameters<typeof createContainer>[1]): Promise<string> {
+    const container = await createContainer(engine!, {
+      ...options,
+      Image: image('cli'),
+      Tty: true,
+    });
+    onTestFinished(() => container.remove({ force: true }));
+    await container.start();
+    const status: unknown = await container.wait();
+    const output = String(await container.logs({ stdout: true, stderr: true }));
+    expect(status, output).toMatchObject({ StatusCode: 0 });
+    return output;
+  }
+
+  it("holds Corral's dependencies on a minimal Debian, and nothing of a node or of the tests", async () => {
+    const status = '/var/lib/dpkg/status';
+    const files = await filesOf(engine!, image('cli'), (path) => path === status);
+
+    const namesBy = (pattern: RegExp): ReadonlySet<string> =>
+      new Set([...files.keys()].flatMap((path) => pattern.exec(path)?.[1] ?? []));
+    const debian = [...(files.get(status) ?? '').matchAll(/^Package: (.+)$/gm)].map(
+      ([, name]) => name,
+    );
+    const packages = namesBy(/^\/opt\/corral\/packages\/([^/]+)\//);
+    const libraries = namesBy(/^\/opt\/corral\/node_modules\/([^/]+)\//);
+    expect(debian).toContain('dash');
+    expect(
+      debian.filter((name) => /^(systemd|docker|openssh|sudo|git|vim|curl)/.test(name ?? '')),
+    ).toEqual([]);
+    expect(['cli', 'kv-raft', 'sim', 'mutants'].filter((name) => packages.has(name))).toEqual([
+      'cli',
+      'kv-raft',
+    ]);
+    expect(['dockerode', 'node-etcd', 'vitest'].filter((name) => libraries.has(name))).toEqual([
+      'dockerode',
+    ]);
+  });
+
+  it.runIf(engine?.address.startsWith('unix://'))(
+    'uses the engine whose socket it is given',
+    async () => {
+      const Binds = [`${engine!.address.slice('unix://'.length)}:/var/run/docker.sock`];
+
+      const output = await run({ Cmd: ['image', 'ls'], HostConfig: { Binds } });
+
+      const [, tag = ''] = image('cli').split(':');
+      expect(output).toMatch(new RegExp(`cli +${tag} .*of this Corral`));
+    },
+  );
+
+  it('runs a cluster of processes from a shell script, without privileges or a network', async () => {
+    const script = `set -e
+      corral up --quiet
+      corral etcdctl put hello kept-$((6 * 7))
+      corral fault kill leader
+      corral etcdctl get hello --print-value-only
+      corral down`;
+
+    const output = await run({
+      Entrypoint: ['sh', '-c', script],
+      HostConfig: { NetworkMode: 'none' },
+    });
+
+    expect(output).toMatch(/killed[^]*kept-42/);
+  });
+});

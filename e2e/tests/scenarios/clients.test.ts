@@ -1,0 +1,158 @@
+// Faults between programs of this machine and the store, as real clients see them: gRPC, and HTTP that keeps its
+// connections. A network would do the same to them.
+import { once } from 'node:events';
+import { Agent, request } from 'node:http';
+import { connect } from 'node:net';
+import { Client, credentials, status } from '@grpc/grpc-js';
+import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
+import { rpcs } from '@corral/etcd3';
+import { systemClock } from '@corral/kit';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { World, runtimes, usual } from '../../support/world.js';
+
+type Clients = {
+  readonly world: World;
+  /** The node that all of them talk to. */
+  readonly node: string;
+  readonly url: URL;
+  /** Each resolves with `ok`, or with how the connection failed. */
+  readonly put: () => Promise<string>;
+  readonly get: (path?: string) => Promise<string>;
+};
+
+/** A client of each API that has asked once, so that its connection is there. */
+async function clientsOf(runtime: (typeof runtimes)[number]): Promise<Clients> {
+  const world = await World.share({ ...usual(runtime), enableV3: true });
+  onTestFinished(() => world[Symbol.asyncDispose]());
+  const node = (await world.leader()).name;
+  const [address = ''] = await world.cluster.endpoints();
+  const url = new URL(address);
+  const grpc = new Client(url.host, credentials.createInsecure(), { 'grpc.enable_retries': 0 });
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  onTestFinished(() => {
+    grpc.close();
+    agent.destroy();
+  });
+  const put = (): Promise<string> =>
+    new Promise((resolve) => {
+      const message = rpcs.put.request.encode({ key: 'a', value: 'b' });
+      grpc.makeUnaryRequest(rpcs.put.path, asIs, asIs, message, (error: ServiceError | null) =>
+        resolve(error === null ? 'ok' : status[error.code]),
+      );
+    });
+  const get = (path = '/version'): Promise<string> =>
+    new Promise((resolve) => {
+      const asked = request(new URL(path, url), { agent });
+      const fail = (error: NodeJS.ErrnoException): void => resolve(error.code ?? '');
+      asked.on('error', fail);
+      // A watcher gets the head of its answer at once.
+      asked.on('response', (answer) => {
+        answer.on('error', fail);
+        answer.resume().on('end', () => resolve('ok'));
+      });
+      asked.end();
+    });
+  expect([await put(), await get()]).toEqual(['ok', 'ok']);
+  return { world, node, url, put, get };
+}
+
+const asIs = (bytes: Buffer): Buffer => bytes;
+
+describe.each(runtimes)('clients of %s nodes', (runtime) => {
+  it('hang during a partition, also new ones, and go on after it as if nothing had been', async () => {
+    const { world, node, url, put, get } = await clientsOf(runtime);
+
+    await world.cluster.partition('client', node);
+    const asked = Promise.all([put(), get()]);
+    const late = connect(Number(url.port), url.hostname);
+    const connected = once(late, 'connect');
+    const first = await Promise.race([
+      asked.then(() => 'answered'),
+      connected.then(() => 'connected'),
+      world.cluster.status().then(({ leader }) => leader),
+    ]);
+    await world.cluster.heal();
+    await connected;
+    late.destroy();
+
+    // Corral itself still sees the node.
+    expect(first).toBe(node);
+    expect(await asked).toEqual(['ok', 'ok']);
+  });
+
+  it('lose their connections by a reset, once, and open new ones', async () => {
+    const { world, node, url, put, get } = await clientsOf(runtime);
+    const watch = openWatch(url);
+    await watch.isOpen;
+    const waiting = get('/v2/keys/nothing?wait=true');
+
+    await world.cluster.resetConnections('client', node);
+
+    expect([await watch.end, await waiting]).toEqual(['UNAVAILABLE', 'ECONNRESET']);
+    expect(await get()).toBe('ok');
+    await expect.poll(put, { timeout: 10_000 }).toBe('ok');
+  });
+
+  it('are refused, and taken again', async () => {
+    const { world, node, get, put } = await clientsOf(runtime);
+
+    await world.cluster.refuse('client', 'leader');
+    const refused = [await get(), await put()];
+    await world.cluster.heal({ node });
+
+    expect(refused).toEqual(['ECONNREFUSED', 'UNAVAILABLE']);
+    expect(await get()).toBe('ok');
+  });
+
+  it('wait for what is slow, each way by itself', async () => {
+    const { world, get, put } = await clientsOf(runtime);
+
+    await world.cluster.slow('client', 'leader', { delayMs: 300 });
+    await world.cluster.slow('leader', 'client', { delayMs: 200 });
+    const begun = systemClock.now();
+    expect(await put()).toBe('ok');
+    const ms = systemClock.now() - begun;
+    await world.cluster.heal();
+
+    expect(ms).toBeGreaterThanOrEqual(499);
+    expect(await get()).toBe('ok');
+  });
+
+  it.runIf(runtime === 'docker')('send packets again that were lost', async () => {
+    const { world, node, get } = await clientsOf(runtime);
+
+    await world.cluster.drop('client', node, { lossRatio: 1 });
+    const asked = get();
+    const first = await Promise.race([asked, world.run(node, ['echo', 'silent'])]);
+    await world.cluster.heal();
+
+    expect(first).toMatchObject({ stdout: 'silent\n' });
+    expect(await asked).toBe('ok');
+  });
+
+  it.runIf(runtime === 'process')('are told the same addresses by the members', async () => {
+    const { world, url } = await clientsOf(runtime);
+
+    const text = await (await fetch(new URL('/v2/machines', url))).text();
+
+    expect(text.split(', ').sort()).toEqual([...(await world.cluster.endpoints())].sort());
+  });
+});
+
+/** `end` resolves with the status by which the stream ends. */
+function openWatch(url: URL): { readonly isOpen: Promise<unknown>; readonly end: Promise<string> } {
+  const client = new Client(url.host, credentials.createInsecure());
+  const { path, request: asked } = rpcs.watch;
+  const stream: ClientDuplexStream<Buffer, Buffer> = client.makeBidiStreamRequest(path, asIs, asIs);
+  onTestFinished(() => {
+    stream.cancel();
+    client.close();
+  });
+  stream.write(asked.encode({ createRequest: { key: 'a' } }));
+  return {
+    isOpen: once(stream, 'data'),
+    end: new Promise((resolve) => {
+      stream.on('error', (error: ServiceError) => resolve(status[error.code]));
+    }),
+  };
+}

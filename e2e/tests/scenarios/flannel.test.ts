@@ -1,0 +1,182 @@
+// Containers inside of two nodes, each with an address of its own from flanneld: they reach each other, also
+// after a reboot, and faults on the link between the nodes hold for them, too.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { poll, systemClock } from '@corral/kit';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { World, runtimes } from '../../support/world.js';
+
+const file = 'examples/flannel/node.yaml';
+const text = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');
+const config = '/coreos.com/network/config';
+const dropIn = '/etc/systemd/system/flanneld.service.d/50-network-config.conf';
+
+/** An image of what the node has itself, and a container that sends back what it gets. */
+const serve = `set -e
+tar -chf - -C / usr/bin/socat $(ldd /usr/bin/socat | grep -o '/[^ ]*' | cut -c 2-) | docker import - socat
+docker run -d --name echo --restart always --stop-signal KILL socat /usr/bin/socat -d -d TCP-LISTEN:7,fork,reuseaddr PIPE`;
+
+/** Resolves when the state of the unit, and what it says, are as wanted. */
+async function flanneld(world: World, node: string, want: RegExp): Promise<void> {
+  const look = async (): Promise<true | undefined> => {
+    const { units } = await world.cluster.resolve(node);
+    const unit = units.find(({ name }) => name === 'flanneld.service');
+    return want.test(`${unit?.state}: ${unit?.reason ?? ''}`) ? true : undefined;
+  };
+  const what = `flanneld of ${node} to be ${want}`;
+  await poll(look, { clock: systemClock, what, timeoutMs: 30_000 });
+}
+
+describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
+  let world: World;
+
+  async function sh(node: string, script: string): Promise<string> {
+    const { code, stdout, stderr } = await world.run(node, ['sh', '-c', script]);
+    if (code !== 0) throw new Error(`${node}: ${script} ended with ${code}: ${stdout}${stderr}`);
+    return stdout.trim();
+  }
+
+  const addressOn = (node: string): Promise<string> =>
+    sh(node, "docker inspect -f '{{.NetworkSettings.IPAddress}}' echo");
+
+  /** True when a new container of n1 is answered by that of w1. */
+  async function reaches(): Promise<boolean> {
+    const dial = `TCP:${await addressOn('w1')}:7,connect-timeout=1`;
+    const script = `echo across | docker run --rm -i socat /usr/bin/socat -t 5 - ${dial}`;
+    return (await world.run('n1', ['sh', '-c', script])).stdout === 'across\n';
+  }
+
+  /** Routes come a moment after the leases that they lead to. */
+  const untilReached = (): Promise<true> =>
+    poll(async () => ((await reaches()) ? true : undefined), {
+      clock: systemClock,
+      what: 'w1 to be reached',
+      timeoutMs: 30_000,
+    });
+
+  async function expectCut(): Promise<void> {
+    const cut = await world.cluster.partition(['n1'], ['w1']);
+    expect(await reaches()).toBe(false);
+    await world.cluster.heal({ id: cut?.id ?? NaN });
+    expect(await reaches()).toBe(true);
+  }
+
+  beforeAll(async () => {
+    const cloudConfigs = { central: { file, text }, worker: { file, text } };
+    world = await World.boot({ runtime: 'docker', central: 1, workers: 1, cloudConfigs });
+    await Promise.all(['n1', 'w1'].map((node) => sh(node, serve)));
+  }, 180_000);
+
+  afterAll(() => world.end());
+
+  it('see the address of each other, as on CoreOS', async () => {
+    await untilReached();
+    const subnet = await sh('n1', '. /run/flannel/subnet.env; echo ${FLANNEL_SUBNET%.*}.');
+
+    const callers = await sh(
+      'w1',
+      'docker logs echo 2>&1 | grep -o "connection from [^ ]* [0-9.]*"',
+    );
+
+    expect(callers).toContain(`from AF=2 ${subnet}`);
+  });
+
+  it('reach each other by routes, which a cut link cuts and a slow one slows', async () => {
+    await untilReached();
+
+    await expectCut();
+    const link = [{ from: 'n1', to: 'w1' }];
+    const rate = { delayMs: 0, jitterMs: 0, bytesPerSecond: 100_000 };
+    await world.cluster.inject({ kind: 'slow', links: link, ...rate });
+    const send = `head -c 100000 /dev/zero | socat -t 30 - TCP:${await addressOn('w1')}:7 | wc -c`;
+    const came = await sh('n1', send);
+    const slowed = await sh('n1', 'tc -s class show dev eth0 classid 1:10');
+    await world.cluster.heal();
+
+    expect(came).toBe('100000');
+    expect(Number(/Sent (\d+) bytes/.exec(slowed)?.[1])).toBeGreaterThan(100_000);
+  });
+
+  it('have the same subnet after a reboot, whatever asks for the engine first', async () => {
+    const before = await addressOn('w1');
+    const boot = await sh('w1', 'cat /proc/sys/kernel/random/boot_id');
+    // It starts before the cloud-config is applied.
+    await sh('w1', 'systemctl enable docker.service');
+
+    await world.run('w1', ['systemctl', 'reboot']).catch(() => undefined);
+    await poll(
+      async () => {
+        // The new boot has its id before it listens for those who want the engine.
+        const script = 'cat /proc/sys/kernel/random/boot_id && docker version >/dev/null';
+        const now = await sh('w1', script).catch(() => boot);
+        return now === boot ? undefined : true;
+      },
+      { clock: systemClock, what: 'w1 to come back, with its engine', timeoutMs: 60_000 },
+    );
+
+    await untilReached();
+    expect((await addressOn('w1')).split('.', 3)).toEqual(before.split('.', 3));
+    expect(await sh('w1', 'journalctl -b -q -o cat -u docker.service')).not.toContain('Stopping');
+  });
+
+  it('wait for no configuration, and follow it to another subnet and vxlan', async () => {
+    const client = await world.client(['n1']);
+    const before = (await addressOn('w1')).split('.', 3).join('.');
+    await client.keys.delete(config);
+    await Promise.all(
+      ['n1', 'w1'].map((node) => sh(node, `rm ${dropIn} && systemctl daemon-reload`)),
+    );
+    // It returns, as a boot does.
+    await sh('w1', 'docker stop echo && rm /run/flannel/subnet.env && systemctl restart flanneld');
+    await flanneld(world, 'w1', /^active: waits for the configuration/);
+    const taken = '{"PublicIP":"10.255.0.1","BackendType":"vxlan"}';
+    await client.keys.set(`/coreos.com/network/subnets/${before}.0-24`, taken);
+    await client.keys.set(config, '{"Network":"10.1.0.0/16","Backend":{"Type":"vxlan"}}');
+    await sh('n1', 'systemctl restart flanneld');
+
+    const script = `. /run/flannel/subnet.env; ip -4 -o address show dev docker0 | grep -F " $FLANNEL_SUBNET "`;
+    await poll(() => sh('w1', script).catch(() => undefined), {
+      clock: systemClock,
+      what: 'the engine to have the new subnet',
+      timeoutMs: 60_000,
+    });
+    await sh('w1', 'docker start echo');
+    await untilReached();
+
+    expect(await addressOn('w1')).not.toContain(`${before}.`);
+    expect(await sh('n1', `ip route get ${await addressOn('w1')}`)).toContain('dev flannel.1');
+    // It drops the packets of vxlan as well.
+    await expectCut();
+  });
+
+  it('lose their connections by a reset of the link', async () => {
+    const dial = `TCP:${await addressOn('w1')}:7`;
+    // A reset is a warning to it.
+    await sh('n1', `docker run -d --name held socat /usr/bin/socat -d ${dial} PIPE`);
+    const script = 'docker inspect -f "{{.State.Pid}}" held | xargs -I% nsenter -t % -n ss -Htn';
+    await poll(async () => ((await sh('n1', script)).startsWith('ESTAB') ? true : undefined), {
+      clock: systemClock,
+      what: 'the connection',
+      timeoutMs: 30_000,
+    });
+
+    await world.cluster.inject({ kind: 'reset', links: [{ from: 'n1', to: 'w1' }] });
+
+    expect(await sh('n1', 'docker wait held && docker logs held 2>&1')).toMatch(/reset|abort/i);
+  });
+});
+
+it('a node that is plain processes has a subnet, and refuses to route on its machine', async () => {
+  const central = { file, text: text.replace('host-gw', 'alloc') };
+  const wanted = { runtime: 'process', central: 1, workers: 0 } as const;
+  await using world = await World.boot({ ...wanted, cloudConfigs: { central } });
+  await flanneld(world, 'n1', /^active/);
+  const { stdout: subnet } = await world.run('n1', ['cat', '/run/flannel/subnet.env']);
+  const client = await world.client();
+  await client.keys.set(config, '{"Network":"10.1.0.0/16","Backend":{"Type":"host-gw"}}');
+  const again = `rm ${dropIn} && systemctl --no-block restart flanneld.service`;
+  await world.run('n1', ['sh', '-c', again]);
+
+  expect(subnet).toMatch(/^FLANNEL_SUBNET=10\.1\.\d+\.1\/24$/m);
+  await flanneld(world, 'n1', /^active: .*this node shares the network of its machine/);
+});

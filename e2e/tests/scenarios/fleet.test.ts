@@ -1,0 +1,115 @@
+// fleet as a cloud-config starts it: units are submitted on one node, run on the one that they ask for, go on
+// while the store changes its leader, and move when their node is lost.
+import { readFileSync, readdirSync } from 'node:fs';
+import { poll, systemClock } from '@corral/kit';
+import { describe, expect, it } from 'vitest';
+import { World, runtimes } from '../../support/world.js';
+
+const cloudConfig = (metadata: string): string => `#cloud-config
+coreos:
+  etcd2:
+    discovery: https://discovery.etcd.io/60887e46255f4efew37077ccf12b5f06a54a
+    initial-advertise-peer-urls: http://$private_ipv4:2380
+    listen-peer-urls: http://0.0.0.0:2380
+    listen-client-urls: http://0.0.0.0:2379,http://0.0.0.0:4001
+    advertise-client-urls: http://$private_ipv4:2379
+  fleet:
+    # A busy machine can keep a node waiting for some seconds.
+    agent_ttl: 15s
+    metadata: ${metadata}
+  units:
+    - name: etcd2.service
+      command: start
+    - name: fleet.service
+      command: start
+`;
+const worker = cloudConfig('disk=ssd').replace(/ {4}initial-adv.*\n.*\n/, '    proxy: on\n');
+/** No other process sleeps as long. */
+const sleep = `sleep 1000.${process.pid}`;
+const unit = `[Service]
+ExecStart=/bin/sh -c 'echo here is $(hostname); exec ${sleep}'
+
+[X-Fleet]
+MachineMetadata=disk=ssd
+`;
+
+describe.each(runtimes)('fleet on %s nodes', (runtime) => {
+  it('runs a unit where its metadata is, and elsewhere when that node is killed', async () => {
+    const cloudConfigs = {
+      central: { file: 'central.yaml', text: cloudConfig('disk=hdd') },
+      worker: { file: 'worker.yaml', text: worker },
+    };
+    // A new leader is the same to fleet on both, and containers take long to boot.
+    const central = runtime === 'docker' ? 1 : 3;
+    await using world = await World.boot({ runtime, central, workers: 2, cloudConfigs });
+    const { nodes, leader } = await world.cluster.status();
+    const asker = central === 1 ? 'n1' : (['n1', 'n2'].find((name) => name !== leader) ?? '');
+    const fleetctl = async (words: string): Promise<string> => {
+      const { code, stdout, stderr } = await world.run(asker, ['sh', '-c', `fleetctl ${words}`]);
+      return `${stdout}${stderr}${code === 0 ? '' : `exit ${code}\n`}`;
+    };
+    const until = (what: string, isSo: () => Promise<boolean>): Promise<true> =>
+      poll(async () => (await isSo()) || undefined, {
+        clock: systemClock,
+        what,
+        timeoutMs: 60_000,
+      });
+    const addressOf = (name: string): string =>
+      nodes.find((node) => node.name === name)?.address ?? '-';
+    await until('all machines of fleet', async () => {
+      return (await fleetctl('list-machines --no-legend')).split('\n').length === central + 3;
+    });
+
+    const metadata = await fleetctl('list-machines --no-legend --fields metadata');
+    expect(new Set(metadata.trim().split('\n'))).toEqual(
+      new Set(['disk=hdd,role=central', 'disk=ssd,role=worker']),
+    );
+
+    await world.run(asker, ['sh', '-c', `cat >/tmp/a.service <<'EOF'\n${unit}EOF`]);
+    const started = await fleetctl('start /tmp/a.service');
+    expect(started).toMatch(/^Unit a.service launched on /m);
+    const first = ['w1', 'w2'].find((name) => started.includes(addressOf(name))) ?? '';
+    const other = first === 'w1' ? 'w2' : 'w1';
+    const status = await fleetctl('status a');
+    expect(status).toContain('Active: active (running)');
+    // Each line once.
+    expect((await fleetctl('journal a')).match(/here is \w+/g)).toEqual([`here is ${first}`]);
+
+    if (central > 1) {
+      await world.cluster.kill(leader ?? '');
+      await world.leader({ not: leader ?? '' });
+      await until('an answer of fleet under the new leader', async () => {
+        return (await fleetctl('status a')).includes('Active: active');
+      });
+      expect(pidIn(await fleetctl('status a'))).toBe(pidIn(status));
+    }
+
+    await world.cluster.kill(first);
+    await until(`a.service on ${other}`, async () => {
+      const units = await fleetctl('list-units --no-legend --fields unit,machine,active');
+      return units.includes(`${addressOf(other)}\tactive`);
+    });
+    if (runtime === 'process') expect(countProcesses(sleep)).toBe(1);
+
+    await world.cluster.heal();
+    const there = await world.run(first, ['systemctl', 'status', 'a.service']);
+    expect(there.stderr).toContain('Unit a.service could not be found');
+    // Containers take more than the usual limit on a machine that is busy with others.
+  }, 300_000);
+});
+
+function pidIn(status: string): string | undefined {
+  return /Main PID: (\d+)/.exec(status)?.[1];
+}
+
+/** Processes of this machine with this command line. */
+function countProcesses(words: string): number {
+  const found = readdirSync('/proc').filter((name) => {
+    try {
+      return readFileSync(`/proc/${name}/cmdline`, 'utf8').replaceAll('\0', ' ').trim() === words;
+    } catch {
+      return false;
+    }
+  });
+  return found.length;
+}

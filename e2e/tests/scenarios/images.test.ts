@@ -1,0 +1,255 @@
+// The images of single packages: what they hold, and a cluster that is made of nothing else.
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { request } from 'node:http';
+import type { IncomingMessage } from 'node:http';
+import { text as readText } from 'node:stream/consumers';
+import { createContainer, createNetwork } from '@corral/images/engine';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { engineForImages, filesOf, useImages } from '../../support/images.js';
+
+const engine = await engineForImages();
+
+/** What the engine adds to each container, and Node with what it needs of a system. */
+const ofAnyImage = [
+  /^\/(\.dockerenv|dev\/console|etc\/(hostname|hosts|mtab|resolv\.conf))$/,
+  /^\/(usr\/bin\/node|etc\/(passwd|group|nsswitch\.conf))$/,
+  /^(\/usr)?\/lib(64|\/[\w-]+)?\/(ld-linux|lib(c|m|dl|pthread|gcc_s|stdc\+\+)\.so)[\w.-]*$/,
+];
+const health = '/usr/lib/corral/health.mjs';
+/** A bundle with its V8 code cache. */
+const compiled = (name: string): readonly string[] =>
+  ['.mjs', '/inputs.json', '/main.cjs', '/main.compiled', '/start.cjs'].map(
+    (end) => `/usr/lib/corral/${name}${end}`,
+  );
+const store = [
+  'etcd-client',
+  'etcd3',
+  'grpc',
+  'kit',
+  'kv-raft',
+  'mvcc',
+  'proxy',
+  'raft',
+  'server-kit',
+  'store',
+];
+
+const contents = [
+  {
+    target: 'proxy',
+    entry: '/etcd-proxy',
+    files: [health, '/usr/lib/corral/etcd-proxy.mjs'],
+    packages: ['etcd-client', 'etcd3', 'kit', 'proxy', 'server-kit'],
+  },
+  { target: 'kv-raft', entry: '/etcd', files: [health, ...compiled('etcd2')], packages: store },
+  {
+    target: 'discovery-service',
+    entry: '/discovery-service',
+    files: [health, ...compiled('discovery-service')],
+    // It keeps its tokens in an embedded store.
+    packages: ['discovery-service', ...store],
+  },
+  {
+    target: 'cloudinit',
+    entry: '/coreos-cloudinit',
+    files: compiled('coreos-cloudinit'),
+    packages: ['cloudinit', 'kit', 'units'],
+  },
+] as const;
+
+describe.runIf(engine !== undefined)('the images of packages', () => {
+  const image = useImages(
+    engine!,
+    contents.map(({ target }) => target),
+  );
+
+  it.each(contents)('$target starts its program and holds nothing else', async (wanted) => {
+    const { Config: config } = await engine!.docker.getImage(image(wanted.target)).inspect();
+    const files = await filesOf(engine!, image(wanted.target), (path) => /\.[cm]js$/.test(path));
+
+    const own = [...files.keys()].filter((path) => !ofAnyImage.some((usual) => usual.test(path)));
+    // The bundler puts the path of each module above its code.
+    const modules = [...files.values()]
+      .join('\n')
+      .matchAll(/^\/\/ \S*packages\/([\w-]+)\/dist\//gm);
+    expect(config.Entrypoint).toEqual([wanted.entry]);
+    expect(own.sort()).toEqual([wanted.entry, ...wanted.files].sort());
+    expect(new Set([...modules].map(([, name]) => name))).toEqual(new Set(wanted.packages));
+  });
+
+  it('cloudinit validates a cloud-config', async () => {
+    const container = await createContainer(engine!, {
+      Image: image('cloudinit'),
+      Cmd: ['-validate', '-from-file=/etc/passwd'],
+      HostConfig: { NetworkMode: 'none' },
+    });
+    onTestFinished(() => container.remove({ force: true }));
+
+    await container.start();
+
+    expect(await container.wait()).toMatchObject({ StatusCode: 1 });
+    expect(String(await container.logs({ stdout: true, stderr: true }))).toContain('#cloud-config');
+  });
+
+  it('form a cluster through discovery, which keeps a write when its leader is killed', async () => {
+    const run = await onOwnNetwork();
+    const discovery = await run('discovery', image('discovery-service'), 8087, {});
+    await expect.poll(() => discovery.text('/health')).toContain('OK');
+    const token = new URL(await discovery.text('/new?size=3')).pathname;
+    const Env = [`ETCD_DISCOVERY=http://discovery:8087${token}`];
+    const [proxy, ...members] = await Promise.all([
+      run('proxy', image('proxy'), 2379, { Env }),
+      ...['n1', 'n2', 'n3'].map((name) =>
+        run(name, image('kv-raft'), 2379, {
+          Env,
+          Cmd: [
+            `-name=${name}`,
+            '-listen-peer-urls=http://0.0.0.0:2380',
+            '-listen-client-urls=http://0.0.0.0:2379',
+            `-initial-advertise-peer-urls=http://${name}:2380`,
+            `-advertise-client-urls=http://${name}:2379`,
+          ],
+        }),
+      ),
+    ]);
+    // The proxy has to know the survivors before the leader goes.
+    for (const { name } of members) {
+      await expect.poll(() => proxy.text('/v2/config/local/proxy')).toContain(`//${name}:2379`);
+    }
+    await expect.poll(() => proxy.text('/health')).toContain('true');
+
+    expect(await proxy.put('before', 'one')).toBe('one');
+    const leader = await leaderAmong(members);
+    await leader.container.kill();
+    await leader.container.wait();
+    const survivors = members.filter((member) => member !== leader);
+    await leaderAmong(survivors);
+
+    for (const member of survivors) await expect.poll(() => member.get('before')).toBe('one');
+    // Idempotent, since the proxy responds with 502 if it first tries its connection to the killed member.
+    await expect.poll(() => proxy.put('after', 'two')).toBe('two');
+    await leader.start();
+    for (const one of [...members, proxy]) {
+      await expect.poll(() => one.get('after'), { message: one.name }).toBe('two');
+      expect(await one.get('before'), one.name).toBe('one');
+    }
+
+    expect(await proxy.healthCheck()).toBe(0);
+    await Promise.all(members.map(({ container }) => container.kill()));
+    expect(await proxy.healthCheck()).toBe(1);
+    // Process 1 without a handler for SIGTERM would be killed, and exit with 137.
+    await proxy.container.stop({ t: 60 });
+    expect((await proxy.container.inspect()).State.ExitCode).toBe(0);
+  });
+});
+
+type Container = Awaited<ReturnType<typeof createContainer>>;
+
+/** Creates a network, and returns what starts containers on it. All are removed when the test ends. */
+async function onOwnNetwork() {
+  const Name = `corral-test-images-${randomUUID()}`;
+  const network = await createNetwork(engine!, { Name });
+  const created: Promise<Container>[] = [];
+  onTestFinished(async () => {
+    await Promise.allSettled(
+      created.map(async (one) => {
+        await (await one).remove({ force: true, v: true });
+      }),
+    );
+    await network.remove();
+  });
+  return async (
+    name: string,
+    Image: string,
+    port: number,
+    how: { readonly Env?: string[]; readonly Cmd?: string[] },
+  ): Promise<Service> => {
+    const creating = createContainer(engine!, {
+      ...how,
+      Image,
+      HostConfig: {
+        NetworkMode: Name,
+        // The name of a killed container fails to resolve at once, and no query leaves the network.
+        Dns: ['127.0.0.1'],
+        DnsOptions: ['ndots:1'],
+        DnsSearch: ['.'],
+        PortBindings: { [`${port}/tcp`]: [{ HostIp: '127.0.0.1' }] },
+      },
+      NetworkingConfig: { EndpointsConfig: { [Name]: { Aliases: [name] } } },
+    });
+    created.push(creating);
+    const service = new Service(name, await creating, port);
+    await service.start();
+    return service;
+  };
+}
+
+/** A container with one published HTTP port. */
+class Service {
+  readonly name: string;
+  readonly container: Container;
+  readonly #port: number;
+  #url = '';
+
+  constructor(name: string, container: Container, port: number) {
+    this.name = name;
+    this.container = container;
+    this.#port = port;
+  }
+
+  /** The engine publishes another port at each start. */
+  async start(): Promise<void> {
+    await this.container.start();
+    const { Ports: ports } = (await this.container.inspect()).NetworkSettings;
+    this.#url = `http://127.0.0.1:${ports[`${this.#port}/tcp`]?.[0]?.HostPort ?? ''}`;
+  }
+
+  /** Not fetch(): its first request hangs if the engine accepts and closes it before the server listens. */
+  async text(path: string, form?: string): Promise<string> {
+    const sent = request(this.#url + path, {
+      method: form === undefined ? 'GET' : 'PUT',
+      headers: { 'Content-Type': 'application/x-www-form-urlencoded' },
+      agent: false,
+      signal: AbortSignal.timeout(20_000),
+    });
+    const [response] = (await once(sent.end(form), 'response')) as [IncomingMessage];
+    return readText(response);
+  }
+
+  put(key: string, value: string): Promise<string> {
+    return this.#value(key, `value=${value}`);
+  }
+
+  /** No quorum read: a member responds from its own copy. */
+  get(key: string): Promise<string> {
+    return this.#value(key);
+  }
+
+  /** The value, or else the whole response. */
+  async #value(key: string, form?: string): Promise<string> {
+    const text = await this.text(`/v2/keys/${key}`, form);
+    return /"value":"(\w+)"/.exec(text)?.[1] ?? text;
+  }
+
+  /** The exit code of the image's health check, which the engine would run only after a minute. */
+  async healthCheck(): Promise<number | null> {
+    const [, ...Cmd] = (await this.container.inspect()).Config.Healthcheck?.Test ?? [];
+    const exec = await this.container.exec({ Cmd });
+    await exec.start({ Detach: true });
+    await expect.poll(async () => (await exec.inspect()).ExitCode).not.toBeNull();
+    return (await exec.inspect()).ExitCode;
+  }
+}
+
+async function leaderAmong(members: readonly Service[]): Promise<Service> {
+  let leaders: readonly Service[] = [];
+  await expect
+    .poll(async () => {
+      const stats = await Promise.all(members.map((member) => member.text('/v2/stats/self')));
+      leaders = members.filter((_, i) => stats[i]?.includes('"state":"StateLeader"'));
+      return leaders.length;
+    })
+    .toBe(1);
+  return leaders[0]!;
+}

@@ -1,0 +1,77 @@
+// Engines of other kinds than the one of the machine: one with cgroup v2, which has to hold a cluster, and one without
+// root, whose lack of control groups has to be named. (tools/other-engine.sh)
+import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { findNodeImage } from '@corral/images';
+import { connectEngine } from '@corral/images/engine';
+import { tellNotTested } from '@corral/kit/testing';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { runtimes } from '../../support/world.js';
+
+const tree = join(import.meta.dirname, '../../..');
+/** The script ends with it where the machine lacks something. */
+const lacking = 77;
+
+type Ran = { readonly code: number; readonly stdout: string; readonly stderr: string };
+
+/** Lines of the shell beside such an engine, with `corral` of this tree and a home of their own. */
+function beside(kind: string, script: string, image = ''): Promise<Ran> {
+  const home = mkdtempSync(join(tmpdir(), 'corral-other-engine-'));
+  onTestFinished(() => rmSync(home, { recursive: true, force: true }));
+  const PATH = `${join(tree, 'node_modules/.bin')}:${process.env['PATH'] ?? ''}`;
+  const env = { ...process.env, PATH, CORRAL_HOME: home, CORRAL_ENGINE_IMAGE: image };
+  return new Promise((resolve) => {
+    const words = [kind, 'sh', '-c', script];
+    const file = join(tree, 'tools/other-engine.sh');
+    const child = execFile(file, words, { env }, (_error, stdout, stderr) => {
+      resolve({ code: child.exitCode ?? -1, stdout, stderr });
+    });
+  });
+}
+
+function isLacking({ code, stderr }: Ran): boolean {
+  if (code === lacking) tellNotTested(stderr.trim().split('\n').at(-1) ?? '');
+  return code === lacking;
+}
+
+describe.runIf(runtimes.includes('docker'))('an engine', { timeout: 600_000 }, () => {
+  it('with cgroup v2 boots nodes, breaks them, and brings them back', async ({ skip }) => {
+    const image = await findNodeImage(await connectEngine(process.env));
+    const script = `set -e
+      docker info --format 'cgroup v{{.CgroupVersion}}'
+      corral up v2 --runtime docker --central 1 --workers 1 --quiet >&2
+      corral etcdctl -n v2 set /kept yes >&2
+      corral exec n1 -n v2 -- systemctl show --property=ControlGroup --value etcd2.service
+      corral fault kill n1 -n v2 >&2
+      corral fault heal --all -n v2 >&2
+      corral stop v2
+      corral start v2 --quiet
+      corral etcdctl -n v2 get /kept
+      corral down v2 >&2`;
+
+    const ran = await beside('cgroup2', script, image);
+    if (isLacking(ran)) return skip();
+
+    expect(ran.code, ran.stderr).toBe(0);
+    expect(ran.stdout.split('\n')).toEqual([
+      'cgroup v2',
+      '/system.slice/etcd2.service',
+      'stopped v2; to bring it back: corral start v2',
+      'started v2',
+      'yes',
+      '',
+    ]);
+    expect(ran.stderr).not.toContain('killed before');
+  });
+
+  it('without root and control groups is refused before the boot', async ({ skip }) => {
+    const ran = await beside('rootless', 'corral up r --runtime docker --central 1 --workers 0');
+    if (isLacking(ran)) return skip();
+
+    expect(ran.code).toBe(5);
+    expect(ran.stderr).toContain('no control groups (Cgroup Driver: none)');
+    expect(ran.stderr).toContain('corral up --runtime process');
+  });
+});

@@ -1,0 +1,57 @@
+// When clients of two stores saw the same of an outage, and which etcd is one of the two.
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { newestEtcd } from '@corral/kit/testing';
+import { expect, it, onTestFinished } from 'vitest';
+import { compare, tableOf } from '../../tools/outages/alike.js';
+import type { Outcome, Sightings } from '../../tools/outages/outage.js';
+
+const lost: Outcome = { what: '14 etcdserver: request timed out', ms: 7_000 };
+const ok: Outcome = { what: 'ok', ms: 1_200 };
+
+function sightings(...outcomes: readonly Outcome[]): Sightings {
+  return new Map([['kill: v3 put at a follower', outcomes]]);
+}
+
+it.each([
+  ['the same', [lost, ok], [lost, ok], true],
+  ['other shares of the same', [lost, lost, lost, ok], [lost, ok, ok, ok], true],
+  ['what only few saw', [ok, ok, ok, ok, ok, ok], [ok, ok, ok, ok, ok, lost], true],
+  ['no error where the other has one', [lost, lost], [ok, ok], false],
+  ['the same much sooner', [ok, ok], [{ ...ok, ms: 100 }], false],
+  ['the same a little sooner', [ok, ok], [{ ...ok, ms: 700 }], true],
+])('%s', (_what, one, other, isAlike) => {
+  const [row] = compare(sightings(...one), sightings(...other));
+
+  expect(row?.isAlike).toBe(isAlike);
+});
+
+it('a table says what most clients saw, and when', () => {
+  const rows = compare(sightings(lost, ok), sightings(ok));
+
+  expect(tableOf(rows, ['etcd', 'corral'])).toBe(`| outage: client | etcd | corral | alike |
+| --- | --- | --- | --- |
+| kill: v3 put at a follower | 50 % request timed out after 7.0 s; 50 % ok after 1.2 s | ok after 1.2 s | yes |
+`);
+});
+
+it('the newest etcd on PATH is taken, and none of Corral', () => {
+  const root = mkdtempSync(join(tmpdir(), 'corral-newest-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const folderOf = (version: string, go: string): string => {
+    const folder = join(root, version);
+    mkdirSync(folder);
+    const said = `etcd Version: ${version}\nGo Version: ${go}`;
+    writeFileSync(join(folder, 'etcd'), `#!/bin/sh\necho '${said}'\n`, { mode: 0o755 });
+    return folder;
+  };
+  const old = folderOf('3.5.9', 'go1.19');
+  const path = [root, old, folderOf('3.5.30', 'go1.24'), folderOf('3.6.0', 'none')].join(':');
+
+  const newest = newestEtcd(path);
+
+  expect(newest).toEqual({ version: '3.5.30', hasV2: true, path: `${root}/3.5.30:${path}` });
+  expect(newestEtcd(folderOf('3.6.14', 'go1.24')).hasV2).toBe(false);
+  expect(() => newestEtcd(root)).toThrow('there is no real etcd on PATH');
+});

@@ -1,0 +1,251 @@
+// Programs of today open the data that a release stored, whole.
+import { execFile, execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { poll, systemClock } from '@corral/kit';
+import { freePorts } from '@corral/kit/testing';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { member, serve } from '../../support/serve.js';
+
+const top = join(import.meta.dirname, '../../..');
+const releases = ['697853d', '1d3751a6', 'd0acffe8', '745b3ee7'] as const;
+type Release = (typeof releases)[number];
+
+/** A copy of one of the folders that the release stored. */
+function stored(release: Release, name: string): string {
+  const folder = mkdtempSync(join(tmpdir(), 'corral-stored-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  execFileSync('tar', [
+    '-xzf',
+    join(top, `e2e/corpus/released/${release}.tar.gz`),
+    '-C',
+    folder,
+    name,
+  ]);
+  return join(folder, name);
+}
+
+function answered(release: Release, what: string): unknown {
+  return withoutTtl(readFileSync(join(top, `e2e/corpus/released/${release}-${what}.json`), 'utf8'));
+}
+
+/** Time goes on: what is left of a life is not what it was, its end is. */
+function withoutTtl(text: string): unknown {
+  return JSON.parse(text, (key, value: unknown) => (key === 'ttl' ? undefined : value));
+}
+
+async function textAt(url: string, user?: string): Promise<string> {
+  const headers = user === undefined ? {} : { authorization: `Basic ${btoa(user)}` };
+  return (await fetch(url, { headers })).text();
+}
+
+describe.each(releases)('data of %s', (release) => {
+  it('a member has its keys, their lives and its users', async () => {
+    const url = await member(stored(release, 'solo'));
+
+    const keys = await textAt(`${url}/v2/keys/?recursive=true&sorted=true`);
+    expect(withoutTtl(keys)).toEqual(answered(release, 'keys'));
+
+    const auth = { method: 'PUT', headers: { authorization: `Basic ${btoa('root:pw-root')}` } };
+    const enabled = await fetch(`${url}/v2/auth/enable`, auth);
+    const users = await textAt(`${url}/v2/auth/users`, 'root:pw-root');
+    const ann = await textAt(`${url}/v2/auth/users/ann`, 'ann:pw-ann');
+    expect([200, 409]).toContain(enabled.status);
+    expect(users).toMatch(/"ann".*"root"/s);
+    expect(ann).not.toContain('"user":"ann"');
+    expect(await textAt(`${url}/v2/auth/users/ann`, 'root:pw-root')).toContain('"user":"ann"');
+    expect(await textAt(`${url}/v2/auth/users/ann`, 'root:wrong')).not.toContain('"user":"ann"');
+  });
+
+  it('a backup begins a cluster of its own with the same keys', async () => {
+    const url = await member(stored(release, 'backup'), '--force-new-cluster');
+
+    const keys = await textAt(`${url}/v2/keys/?recursive=true&sorted=true`);
+    expect(withoutTtl(keys)).toEqual(answered(release, 'keys'));
+  });
+
+  it('a discovery service knows its token', async () => {
+    const [port] = await freePorts(1);
+    const url = `http://127.0.0.1:${port}`;
+    const words = ['--data-dir', stored(release, 'disc'), '--addr', `127.0.0.1:${port}`];
+    await serve('discovery-service/bin/discovery-service.js', words, `${url}/health`);
+
+    const token = /registry\/(\w+)/.exec(JSON.stringify(answered(release, 'token')))?.[1];
+    expect(withoutTtl(await textAt(`${url}/${token}`))).toEqual(answered(release, 'token'));
+  });
+});
+
+describe.each(['697853d', '1d3751a6'] as const)('data of %s without the v3 API', (release) => {
+  it('a cluster that was stopped starts with its keys', async () => {
+    const home = stored(release, 'home');
+    const corral = await commandsFor(home, 'kept');
+
+    await corral('start', 'kept');
+
+    const keys = ['k1', 'k2', 'k3'];
+    const values = keys.map((key) => corral('etcdctl', '-n', 'kept', 'get', `/kept/${key}`));
+    const status = JSON.parse(await corral('status', 'kept', '-o', 'json')) as object;
+    expect(status).toMatchObject({ state: 'healthy' });
+    expect(status, 'it never had the v3 API').not.toHaveProperty('v3');
+    expect(await Promise.all(values)).toEqual(['v1\n', 'v2\n', 'v3\n']);
+    // Faults can reach its clients now, also those that ask the members for addresses.
+    const urls = async (): Promise<number> =>
+      (await corral('etcdctl', '-n', 'kept', 'member', 'list')).match(/127\.\d+\.250\.\d/g)
+        ?.length ?? 0;
+    await expect.poll(urls, { timeout: 10_000 }).toBe(3);
+  });
+});
+
+const etcdctl = async (url: string, ...words: string[]): Promise<string> => {
+  const bin = join(top, 'packages/etcd-client/bin/etcdctl.js');
+  const env = { ...process.env, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: url };
+  return (await promisify(execFile)(process.execPath, [bin, ...words], { env })).stdout;
+};
+
+describe.each([
+  ['1d3751a6', '4a356d7ea8aeb856'],
+  ['d0acffe8', '4a4d1f76f7cae856'],
+  ['745b3ee7', '614e338d30af33ad'],
+] as const)('data of %s for the v3 API', (release, lease) => {
+  const keysOf = (text: string): unknown => (JSON.parse(text) as { readonly kvs: unknown }).kvs;
+  const told = (what: string): unknown =>
+    keysOf(readFileSync(join(top, `e2e/corpus/released/${release}-${what}.json`), 'utf8'));
+
+  it('a member has its keys, their past, a lease and its users', async () => {
+    const url = await member(stored(release, 'v3'), '--enable-v3');
+
+    const asRoot = (...words: string[]): Promise<string> =>
+      etcdctl(url, '--user', 'root:pw-root', ...words);
+    const all = ['get', '--prefix', '', '-w', 'json'];
+
+    expect(keysOf(await asRoot(...all))).toEqual(told('v3'));
+    expect(keysOf(await asRoot(...all, '--rev', '604'))).toEqual(told('v3-past'));
+    await expect(asRoot(...all, '--rev', '304')).rejects.toThrow('has been compacted');
+    expect(await asRoot('lease', 'list')).toContain(lease);
+    expect((await asRoot('user', 'list')).trim().split('\n')).toEqual(['ann', 'root']);
+  });
+});
+
+describe.each(['d0acffe8', '745b3ee7'] as const)('data of %s for both APIs', (release) => {
+  it('a member has the v2 keys beside those of v3', async () => {
+    const url = await member(stored(release, 'v3'), '--enable-v3');
+
+    const keys = await textAt(`${url}/v2/keys/?recursive=true&sorted=true`);
+    expect(withoutTtl(keys)).toEqual(answered(release, 'v3-v2'));
+  });
+
+  it('a cluster that was stopped starts with its keys and its settings', async () => {
+    const corral = await commandsFor(stored(release, 'home'), 'kept');
+
+    await corral('start', 'kept');
+
+    const status = JSON.parse(await corral('status', 'kept', '-o', 'json')) as object;
+    expect(status).toMatchObject({ state: 'healthy', v3: true });
+    const keys = ['k1', 'k2', 'k3'];
+    const values = keys.map((key) => corral('etcdctl', '-n', 'kept', 'get', `/kept/${key}`));
+    expect(await Promise.all(values)).toEqual(['v1\n', 'v2\n', 'v3\n']);
+    const [url = ''] =
+      (await corral('env', '-n', 'kept', '--api', 'v3')).match(/http:[^,'"\s]+/) ?? [];
+    const { kvs } = JSON.parse(await etcdctl(url, 'get', '--prefix', '', '-w', 'json')) as {
+      readonly kvs: readonly { readonly key: string; readonly value: string }[];
+    };
+    const bytes = (text: string): string => Buffer.from(text, 'base64').toString('latin1');
+    expect(kvs.map(({ key, value }) => [bytes(key), bytes(value)])).toEqual([
+      ['kept/k1', 'v1'],
+      ['kept/k2', 'v2'],
+      ['kept/k3', 'v3'],
+      ['\xff\0\xfe', '\xc3(\x80'],
+    ]);
+    // It keeps the defaults of 2.3. Those of a new cluster refuse a third member that has not started, at the latest.
+    for (const port of await freePorts(3)) {
+      const added = await fetch(`${url}/v2/members`, {
+        method: 'POST',
+        headers: { 'Content-Type': 'application/json' },
+        body: JSON.stringify({ peerURLs: [`http://127.0.0.1:${port}`] }),
+      });
+      expect(added.status, await added.text()).toBe(201);
+    }
+  });
+});
+
+describe('data of 1d3751a6 with fleet', () => {
+  const release = '1d3751a6';
+
+  it('a cluster that was stopped starts with its keys and the units of fleet', async () => {
+    const corral = await commandsFor(stored(release, 'home3'), 'kept3');
+
+    await corral('start', 'kept3');
+
+    const [url = ''] =
+      (await corral('env', '-n', 'kept3', '--api', 'v3')).match(/http:[^,'"\s]+/) ?? [];
+    expect(await etcdctl(url, 'get', 'kept', '--print-value-only')).not.toBe('');
+    expect(await corral('etcdctl', '-n', 'kept3', 'get', '/kept')).not.toBe('');
+    const units = async (): Promise<true | undefined> =>
+      /kept\.service.*running/.test(await corral('fleetctl', '-n', 'kept3', 'list-units')) ||
+      undefined;
+    await poll(units, { clock: systemClock, what: 'the unit of fleet', timeoutMs: 60_000 });
+  });
+});
+
+describe('corral-try.json of 745b3ee7', () => {
+  it('still accepts its finding', async () => {
+    const project = mkdtempSync(join(tmpdir(), 'corral-stored-'));
+    onTestFinished(() => rmSync(project, { recursive: true, force: true }));
+    cpSync(join(top, 'examples/jobs/node'), project, { recursive: true });
+    cpSync(
+      join(top, 'e2e/corpus/released/745b3ee7-corral-try.json'),
+      join(project, 'corral-try.json'),
+    );
+    writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
+    symlinkSync(join(top, 'node_modules'), join(project, 'node_modules'));
+    const id = 'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost';
+
+    const { stdout } = await promisify(execFile)(
+      join(top, 'packages/cli/bin/corral'),
+      ['try', '--only', id, '-o', 'json', '--', 'node', '--test', 'jobs.test.js'],
+      { cwd: project, env: { ...process.env, CORRAL_HOME: project, CORRAL_RUNTIME: 'process' } },
+    );
+
+    expect(JSON.parse(stdout)).toMatchObject({ findings: [{ id, isAccepted: true }] });
+  });
+});
+
+/** Commands for a stored cluster, which is removed at the end. */
+async function commandsFor(
+  home: string,
+  name: string,
+): Promise<(...words: string[]) => Promise<string>> {
+  const plan = readFileSync(join(home, 'clusters', name, 'plan.json'), 'utf8');
+  await turnAtAddresses((JSON.parse(plan) as { readonly number: number }).number);
+  const env = { ...process.env, CORRAL_HOME: home };
+  const corral = async (...words: string[]): Promise<string> => {
+    const bin = join(top, 'packages/cli/bin/corral');
+    return (await promisify(execFile)(bin, words, { env })).stdout;
+  };
+  onTestFinished(async () => {
+    await corral('down', name);
+  });
+  return corral;
+}
+
+/** The stored cluster has its addresses for good: of several runs on this machine one has it at a time. */
+async function turnAtAddresses(cluster: number): Promise<void> {
+  const turn = await poll(
+    async () => {
+      const server = createServer();
+      server.listen({ host: `127.${cluster}.0.200`, port: 2379 });
+      return once(server, 'listening').then(
+        () => server,
+        () => undefined,
+      );
+    },
+    { clock: systemClock, what: 'the addresses of the stored cluster', timeoutMs: 100_000 },
+  );
+  onTestFinished(() => {
+    turn.close();
+  });
+}

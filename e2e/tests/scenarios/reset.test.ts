@@ -1,0 +1,72 @@
+// A cluster for each test without a boot: what a test has broken and written is gone.
+import { describe, expect, it } from 'vitest';
+import { World, centralNames, runtimes } from '../../support/world.js';
+
+describe.each(runtimes)('reset on %s nodes', (runtime) => {
+  it('a broken and used cluster is as it was after its boot, at the same addresses', async () => {
+    await using world = await World.boot({ runtime, workers: 1, enableV3: true });
+    const { cluster } = world;
+    const before = await cluster.status({ units: false });
+    const [leader = '', ...followers] = centralNames(before);
+    const v2 = await world.client();
+    await v2.keys.set('/folder/key', 'x');
+    await v2.keys.set('/with space', 'x');
+    await using v3 = await cluster.etcd3();
+    const { id } = await v3.call('leaseGrant', { ttl: 60 });
+    await v3.put('leased', 'x', { lease: id });
+    await v3.put('plain', 'x');
+    const used = await cluster.contents();
+    await cluster.act(followers[0] ?? '', 'stop');
+    await cluster.kill('w1');
+    await cluster.partition(leader, followers[1] ?? '');
+
+    const after = await cluster.reset();
+
+    expect(used).toEqual({ v3Keys: 2, v2Keys: ['/folder', '/with space'] });
+    expect(await cluster.contents()).toEqual({ v3Keys: 0, v2Keys: [] });
+    expect((await v3.call('leaseLeases', {})).leases).toEqual([]);
+    expect(after.state).toBe('healthy');
+    expect(await cluster.faults()).toEqual([]);
+    const addresses = ({ nodes }: typeof before) => nodes.map(({ clientUrls }) => clientUrls);
+    expect(addresses(after)).toEqual(addresses(before));
+  });
+
+  it('a full store takes writes again, also where it was compacted before', async () => {
+    const set = { 'quota-backend-bytes': 2_000_000 };
+    await using world = await World.boot({ runtime, workers: 0, set });
+    const { cluster } = world;
+    await using v3 = await cluster.etcd3();
+    const fill = async (): Promise<void> => {
+      for (;;) await v3.put('big', 'x'.repeat(200_000));
+    };
+    await expect(fill()).rejects.toThrow('database space exceeded');
+    const { header } = await v3.call('deleteRange', { key: 'big' });
+    await v3.call('compact', { revision: header?.revision ?? 0 });
+
+    await cluster.reset();
+
+    await v3.put('small', 'x');
+    expect((await v3.call('alarm', {})).alarms).toEqual([]);
+  });
+
+  it('a store that asks for a password is not called empty', async () => {
+    await using world = await World.boot({ runtime, workers: 0, central: 1 });
+    const { cluster } = world;
+    await using v3 = await cluster.etcd3();
+    await v3.put('key', 'x');
+    await v3.call('userAdd', { name: 'root', password: 'secret' });
+    await v3.call('roleAdd', { name: 'root' });
+    await v3.call('userGrantRole', { user: 'root', role: 'root' });
+    await v3.call('authEnable', {});
+
+    await expect(cluster.reset()).rejects.toThrow('user name is empty');
+    expect((await cluster.contents()).refusal).toContain('user name is empty');
+  });
+
+  it('a cluster that is stopped starts for it', async () => {
+    await using world = await World.boot({ runtime, workers: 0, central: 1 });
+    await world.cluster.stop();
+
+    expect((await world.cluster.reset()).state).toBe('healthy');
+  });
+});

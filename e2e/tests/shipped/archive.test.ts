@@ -1,0 +1,96 @@
+// The archive of `npm run release`, on a Debian that has no Node and no network, for a user who is not root.
+import { execFile } from 'node:child_process';
+import { mkdir, readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { tellNotTested } from '@corral/kit/testing';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { temporaryFolder } from './support/shipped.js';
+
+const run = promisify(execFile);
+const tool = join(import.meta.dirname, '../../../tools/release.js');
+const untested = 'the archive for machines without Node is not tested';
+
+let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+let made: { readonly archive: string; readonly said: string } | undefined;
+
+beforeAll(async () => {
+  folder = await temporaryFolder();
+  made = await makeArchive(folder.path);
+}, 300_000);
+afterAll(() => folder[Symbol.asyncDispose]());
+
+it('is made in steps that are told, and is small', async ({ skip }) => {
+  if (made === undefined) return skip();
+
+  expect(made.said.split('\n')).toEqual([
+    'Packing Corral',
+    expect.stringMatching(/^Fetching Node [\d.]+ for \w+ from npm$/),
+    expect.stringMatching(/^Compressing corral-\S+\.tar\.xz$/),
+    expect.stringMatching(/^\/\S+\.tar\.xz {2}[\d.]+ MB$/),
+    '',
+  ]);
+  expect((await stat(made.archive)).size).toBeLessThan(45e6);
+});
+
+it('tests a program on a machine that has nothing but the archive', async ({ skip }) => {
+  const image = await bareDebian();
+  if (image === undefined || made === undefined) return skip();
+  const place = join(folder.path, 'unpacked');
+  await mkdir(place);
+  await run('tar', ['-xf', made.archive, '-C', place, '--strip-components=1']);
+  const machine = ['--rm', '--network=none', '--user=1000', '--env=HOME=/tmp/home'];
+  const words = ['run', ...machine, `--volume=${place}:/corral:ro`, image, 'sh', '-c', script];
+
+  const { stdout, stderr } = await run('docker', words);
+
+  expect(await readdir(join(place, 'bin'))).toEqual(['corral']);
+  expect(stdout.split('\n'), stderr).toEqual([
+    'no node',
+    expect.stringMatching(/^killed n\d \(leader$/),
+    'OK',
+    'world',
+    '1 finding, from 1 of 1 fault',
+    '[]',
+    '',
+  ]);
+}, 300_000);
+
+const script = `set -e
+  command -v node || echo no node
+  export LC_ALL=C.UTF-8 PATH=/corral/bin:$PATH
+  corral up --quiet >&2
+  corral fault kill leader | grep -o 'killed .* (leader'
+  corral etcdctl put hello world
+  corral etcdctl get hello --print-value-only
+  corral try --quiet --only 'Put a#1=refused' -- \
+    sh -c '/corral/dist/bin/etcdctl --endpoints "$ETCD_ENDPOINTS" put a b' |
+    grep '^1 finding'
+  corral down >&2
+  corral ls -o json`;
+
+/** Undefined where npm does not give a Node. */
+async function makeArchive(folder: string): Promise<typeof made> {
+  // Without a network npm would try again for minutes, before it takes what it has kept.
+  const env = { ...process.env, npm_config_fetch_retries: '0', XZ_OPT: '-0' };
+  try {
+    const { stdout } = await run(process.execPath, [tool, folder, process.arch], { env });
+    const [name = ''] = await readdir(folder);
+    return { archive: join(folder, name), said: stdout };
+  } catch (error) {
+    const { code, stderr } = error as { readonly code: number; readonly stderr: string };
+    if (code !== 5) throw error;
+    tellNotTested(`${untested}: ${stderr.trim()}`);
+    return undefined;
+  }
+}
+
+/** `corral image build` makes nodes from it, and leaves it on the engine. */
+async function bareDebian(): Promise<string | undefined> {
+  const words = ['images', '--quiet', '--filter', 'label=io.corral.image=root'];
+  const { stdout } = await run('docker', words).catch(() => ({ stdout: '' }));
+  const [image = ''] = stdout.split('\n');
+  if (image !== '') return image;
+  tellNotTested(`${untested}: no Docker engine has the Debian that nodes are made from`);
+  return undefined;
+}

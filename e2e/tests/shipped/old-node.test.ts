@@ -1,0 +1,42 @@
+// Each program says which Node it needs before an old one reads it, and a machine without Node hears it, too.
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { programsAt } from '@corral/kit/own-programs';
+import { expect, it } from 'vitest';
+import { runOnOldNodes } from './support/old-nodes.js';
+import { temporaryFolder } from './support/shipped.js';
+
+const folder = join(import.meta.dirname, '../../../node_modules/.bin');
+
+// None of these does anything where a Node is taken that should not be.
+it.each([
+  ...['up --dry-run', 'status', 'down', '--help'].map((words) => `corral ${words}`),
+  ...programsAt('everywhere', 'installation').map((name) => `${name} --version`),
+])('%s names the Node that it needs', async (line) => {
+  const [name = '', ...words] = line.split(' ');
+
+  const all = await runOnOldNodes(join(folder, name), words);
+
+  for (const { code, stdout, stderr, right } of all) {
+    expect({ code, stdout, stderr }).toEqual({
+      code: name === 'corral' ? 5 : 1,
+      stdout: '',
+      stderr: right,
+    });
+  }
+});
+
+it('corral says that a machine has no Node', async () => {
+  await using empty = await temporaryFolder();
+
+  const { status, stderr } = spawnSync('/bin/sh', [join(folder, 'corral'), 'status'], {
+    env: { PATH: empty.path },
+    encoding: 'utf8',
+  });
+
+  expect({ status, stderr }).toEqual({
+    status: 127,
+    stderr:
+      'Corral needs Node 20.19 or later, and no folder on PATH has node: install it, or put its folder on PATH\n',
+  });
+});

@@ -1,0 +1,143 @@
+// The container that is a whole cluster, from outside: the examples that start it from three languages and kill its
+// leader, and what `docker` itself says of it.
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { buildImages, connectEngine } from '@corral/images';
+import { poll, systemClock } from '@corral/kit';
+import { tellNotTested } from '@corral/kit/testing';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { temporaryFolder } from './support/shipped.js';
+
+const run = promisify(execFile);
+const clone = join(import.meta.dirname, '../../..');
+const examples = join(import.meta.dirname, '../../../examples/container');
+/** Debian's source of etcd has its client under the name that it had then. */
+const goSources = '/usr/share/gocode';
+
+type Language = {
+  readonly command: readonly [string, ...string[]];
+  /** Without it the example cannot run. */
+  readonly needs: { readonly path: string; readonly by: string };
+  readonly environment?: Readonly<Record<string, string>>;
+  readonly prepare?: (folder: string) => void;
+};
+
+const languages: Readonly<Record<string, Language>> = {
+  go: {
+    command: ['go', 'test', '.'],
+    needs: {
+      path: `${goSources}/src/go.etcd.io/etcd/clientv3`,
+      by: 'apt-get install golang-go golang-etcd-server-dev',
+    },
+    environment: {
+      GO111MODULE: 'off',
+      GOPATH: goSources,
+      // The other test with Go compiles the same client.
+      GOCACHE: join(clone, '.cache/go'),
+    },
+    prepare(folder) {
+      const file = join(folder, 'failover_test.go');
+      const text = readFileSync(file, 'utf8');
+      writeFileSync(file, text.replace('etcd/client/v3', 'etcd/clientv3'));
+    },
+  },
+  python: {
+    command: ['/usr/bin/python3', '-m', 'unittest', 'test_failover'],
+    needs: {
+      path: '/usr/lib/python3/dist-packages/etcd3',
+      by: 'apt-get install python3-etcd3',
+    },
+  },
+  node: {
+    command: [process.execPath, '--test', 'failover.test.js'],
+    needs: { path: join(clone, 'node_modules/testcontainers'), by: 'npm ci' },
+    // Its second container, which removes the first when the test is killed, comes from a registry.
+    environment: { TESTCONTAINERS_RYUK_DISABLED: 'true' },
+    prepare(folder) {
+      writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
+      symlinkSync(join(clone, 'node_modules'), join(folder, 'node_modules'));
+    },
+  },
+};
+
+const ports = [2379, 22379, 32379, 8080];
+
+/** Why there can be no such container here. */
+async function obstacle(): Promise<string | undefined> {
+  const engine = await run('docker', ['version']).catch(() => undefined);
+  if (engine === undefined) return 'no Docker engine answers';
+  for (const port of ports) {
+    const server = createServer().listen(port, '127.0.0.1');
+    const listening = await once(server, 'listening').catch(() => undefined);
+    server.close();
+    // An etcd of the machine often has the first.
+    if (listening === undefined) return `port ${port} of 127.0.0.1 is taken`;
+  }
+  return undefined;
+}
+
+const why = await obstacle();
+if (why !== undefined) tellNotTested(`a cluster in one container is not tested here: ${why}`);
+
+// One after the other: they use the same ports.
+describe.runIf(why === undefined)('one container', { timeout: 300_000 }, () => {
+  beforeAll(async () => {
+    await buildImages(await connectEngine(process.env), { targets: ['cluster'], pull: false });
+  }, 300_000);
+
+  it.each(Object.keys(languages))('serves the example in %s', async (language) => {
+    const { command, needs, environment, prepare } = languages[language]!;
+    if (!existsSync(needs.path)) {
+      tellNotTested(`the cluster in one container is not tested with ${language}: ${needs.by}`);
+      return;
+    }
+    await using folder = await temporaryFolder();
+    cpSync(join(examples, language), folder.path, { recursive: true });
+    prepare?.(folder.path);
+    const env = { ...process.env, ...environment };
+    const [program, ...words] = command;
+
+    await run(program, words, { cwd: folder.path, env });
+  });
+
+  it('tells clients addresses that lead there from outside, and ends when it is told to', async () => {
+    const docker = async (...words: string[]): Promise<string> =>
+      (await run('docker', words)).stdout.trim();
+    const published = ports.map((port) => `-p=127.0.0.1:${port}:${port}`);
+    const words = ['--detach', '--env=CORRAL_TOKEN=a', ...published];
+    const id = await docker('run', ...words, 'corral/cluster');
+    try {
+      const health = ['inspect', '--format={{.State.Health.Status}}', id];
+      await poll(async () => (await docker(...health)) === 'healthy' || undefined, {
+        clock: systemClock,
+        what: 'the container to be healthy',
+        timeoutMs: 240_000,
+        intervalMs: 200,
+      });
+      const members = await fetch('http://localhost:22379/v3/cluster/member/list', {
+        method: 'POST',
+        body: '{}',
+      });
+      const told = (await members.json()) as {
+        readonly members: readonly { readonly clientURLs: readonly string[] }[];
+      };
+      const stranger = await fetch('http://localhost:8080/b/api/v1/status');
+      await docker('stop', id);
+
+      expect(told.members.flatMap(({ clientURLs }) => clientURLs).sort()).toEqual([
+        'http://localhost:22379',
+        'http://localhost:2379',
+        'http://localhost:32379',
+      ]);
+      expect(stranger.status).toBe(404);
+      // 137 is that of one that had to be killed.
+      expect(await docker('inspect', '--format={{.State.ExitCode}}', id)).toBe('0');
+    } finally {
+      await docker('rm', '--force', id);
+    }
+  });
+});

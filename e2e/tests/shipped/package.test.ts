@@ -1,0 +1,171 @@
+// The package as a project gets it that is not Corral's: packed here, installed into an empty folder beside
+// nothing but vitest, TypeScript and Node's types.
+import { execFile } from 'node:child_process';
+import { mkdir, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { chooseRuntime } from '@corral/cluster';
+import { tellNotTested } from '@corral/kit/testing';
+import { expect, it } from 'vitest';
+import { ownPrograms } from './support/own-programs.js';
+import { runOnOldNodes } from './support/old-nodes.js';
+import { temporaryFolder } from './support/shipped.js';
+
+const clone = join(import.meta.dirname, '../../..');
+const run = promisify(execFile);
+const { runtime, why } = await chooseRuntime(process.env);
+if (runtime !== 'docker') tellNotTested(`containers of the package are not tested here: ${why}`);
+
+it('is installed whole, and serves a test, a strict compiler and its own commands', async () => {
+  await using folder = await temporaryFolder();
+  const { npm, project } = await installInto(folder.path);
+  const inProject = {
+    cwd: project,
+    env: {
+      PATH: `${dirname(process.execPath)}:/usr/bin:/bin`,
+      HOME: folder.path,
+      CORRAL_HOME: join(folder.path, 'home'),
+      TMPDIR: folder.path,
+      NO_COLOR: '1',
+    },
+  };
+  const node = (...words: string[]) => run(process.execPath, words, inProject);
+  const corral = (...words: string[]) => run('node_modules/.bin/corral', words, inProject);
+  const shipped = join(project, 'node_modules/corral');
+  const text = (name: string) => readFile(join(shipped, name), 'utf8');
+  const documented = await text('docs/test-library.md');
+  const service = await text('examples/service/notes.js');
+  const serviceTest = await text('examples/service/notes.test.ts');
+  const { services, load } = ownPrograms(documented, service, serviceTest);
+  const files = {
+    ...services,
+    'load.test.ts': load,
+    'uses.ts': uses,
+    'tsconfig.json': JSON.stringify(strict),
+  };
+  for (const [name, text] of Object.entries(files)) await writeFile(join(project, name), text);
+  const cloudConfig = 'examples/article/central.yaml';
+  const missing = await corral('cloud-config', 'plan', cloudConfig).catch(
+    (error: unknown) => error,
+  );
+  await run('cp', ['-r', 'node_modules/corral/examples', '.'], inProject);
+  await corral('cloud-config', 'plan', cloudConfig);
+  await rm(join(project, cloudConfig));
+  const removedOne = await corral('cloud-config', 'plan', cloudConfig).catch(
+    (error: unknown) => error,
+  );
+
+  const commands = await readdir(join(project, 'node_modules/corral/dist/bin'));
+  const refusals = await Promise.all(
+    commands
+      .filter((name) => !name.endsWith('.js'))
+      .map((name) => runOnOldNodes(join(project, 'node_modules/.bin', name), ['--version'])),
+  );
+  const checked = await node('node_modules/typescript/bin/tsc').catch((error: unknown) => error);
+  // They mostly wait.
+  const words = ['run', '--exclude', 'examples/**', '--maxWorkers', '4'];
+  const tests = node('node_modules/vitest/vitest.mjs', ...words, '--reporter', 'json').catch(
+    (error: unknown) => error as { readonly stdout: string },
+  );
+  await corral('up', 'mine', '--runtime', 'process', '--central', '1', '--workers', '0');
+  const { stdout: keys } = await corral('exec', 'n1', '-n', 'mine', '--', 'etcdctl', 'ls', '/');
+  const { stdout: removed } = await corral('down', 'mine');
+  // The store does this for etcdctl, which has to find it.
+  const restored = await run('node_modules/.bin/etcdctl', ['snapshot', 'restore', 'none.db'], {
+    ...inProject,
+    env: { ...inProject.env, ETCDCTL_API: '3' },
+  }).catch((error: unknown) => error);
+  if (runtime === 'docker') {
+    // Their image is made of what the package brings.
+    await corral('up', 'boxes', '--runtime', 'docker', '--central', '1', '--workers', '0');
+    await corral('down', 'boxes');
+  }
+  const tested = verdicts((await tests).stdout);
+
+  expect(npm.stderr, 'what npm warns of').toBe('');
+  expect(checked).toMatchObject({ stdout: '' });
+  expect(missing).toMatchObject({
+    stderr: expect.stringContaining(`fix     cp -r ${shipped}/examples .\n`) as string,
+  });
+  // The others may have been changed since they were copied.
+  expect(removedOne).toMatchObject({
+    stderr: expect.stringContaining(`fix     cp -rn ${shipped}/examples .\n`) as string,
+  });
+  expect(refusals.length).toBeGreaterThan(10);
+  for (const { stderr, right } of refusals.flat()) expect(stderr).toBe(right);
+  expect(tested).toEqual({
+    'load.test.ts': 'passed',
+    'good.test.ts': 'passed',
+    'good-in-an-outage.test.ts': 'passed',
+    'ends-at-an-error.test.ts': expect.stringContaining('to be true') as string,
+    'ends-at-an-error-of-a-follower.test.ts': expect.stringContaining('to be true') as string,
+    'knows-one-address.test.ts': expect.stringContaining('to be true') as string,
+    'calls-lost-notes-saved.test.ts': expect.stringContaining(
+      'to deeply equal ArrayContaining',
+    ) as string,
+  });
+  expect(keys).toContain('/corral');
+  expect(removed).toContain('nothing left behind');
+  expect(restored).toMatchObject({ stderr: 'Error: open none.db: no such file or directory\n' });
+}, 400_000);
+
+/** Packs without the scripts of npm, which would build what other tests use meanwhile. */
+async function installInto(folder: string) {
+  await run('npm', ['pack', '--ignore-scripts', '--pack-destination', folder], { cwd: clone });
+  const file = (await readdir(folder)).find((name) => name.endsWith('.tgz')) ?? '';
+  const project = join(folder, 'project');
+  await mkdir(project);
+  await writeFile(join(project, 'package.json'), '{"type":"module"}');
+  const words = ['install', '--offline', '--no-audit', '--no-fund', `../${file}`];
+  const npm = await run('npm', words, { cwd: project });
+  for (const name of ['vitest', 'typescript', '@types/node', '@types/chai']) {
+    const place = join(project, 'node_modules', name);
+    await mkdir(dirname(place), { recursive: true });
+    await symlink(join(clone, 'node_modules', name), place);
+  }
+  return { npm, project };
+}
+
+/** By the name of the test file: `passed`, or why not. */
+function verdicts(json: string): Readonly<Record<string, string>> {
+  const { testResults } = JSON.parse(json) as {
+    readonly testResults: readonly {
+      readonly name: string;
+      readonly assertionResults: readonly {
+        readonly status: string;
+        readonly failureMessages: readonly string[];
+      }[];
+    }[];
+  };
+  return Object.fromEntries(
+    testResults.map(({ name, assertionResults }) => [
+      basename(name),
+      assertionResults
+        .map(({ status, failureMessages }) => failureMessages[0] ?? status)
+        .join('\n'),
+    ]),
+  );
+}
+
+const uses = `import { Cluster, ClusterError } from 'corral';
+import type { ClusterStatus } from 'corral';
+import { judge, runCheck } from 'corral/check';
+
+export async function leaderOf(cluster: Cluster): Promise<string | undefined> {
+  const status: ClusterStatus = await cluster.status();
+  return status.nodes.find((node) => node.raft?.role === 'leader')?.name;
+}
+export const all = [Cluster.up, ClusterError, judge, runCheck];
+`;
+
+const strict = {
+  compilerOptions: {
+    strict: true,
+    noEmit: true,
+    skipLibCheck: false,
+    types: ['node'],
+    target: 'es2023',
+    module: 'nodenext',
+    lib: ['es2023', 'esnext.disposable', 'dom'],
+  },
+};

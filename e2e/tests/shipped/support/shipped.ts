@@ -1,0 +1,151 @@
+// Our programs as users get them: the commands of an installation, and the one file each that images
+// hold; under every Node that is at hand.
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { poll, systemClock } from '@corral/kit';
+import { lackOfNode } from '@corral/kit/needed-node';
+import { tellNotTested } from '@corral/kit/testing';
+import { afterAll, beforeAll } from 'vitest';
+
+const installation = join(import.meta.dirname, '../../../..');
+const waitMs = 60_000;
+const patient = ['--timeout', '60s', '--total-timeout', '60s'];
+
+type OneFile = 'etcd2' | 'etcdctl' | 'discovery-service' | 'coreos-cloudinit';
+export type Program = OneFile | 'corral';
+export type Ran = { readonly code: number; readonly stdout: string; readonly stderr: string };
+
+export class Shipped {
+  readonly #node: string;
+  /** The folder of one-file programs; undefined: the commands of the installation. */
+  readonly #folder: string | undefined;
+
+  constructor(node: string, folder?: string) {
+    this.#node = node;
+    this.#folder = folder;
+  }
+
+  start(program: Program, words: readonly string[], environment: Environment = {}): Running {
+    const [file = '', ...rest] =
+      this.#folder === undefined
+        ? [join(installation, 'node_modules/.bin', program)]
+        : [this.#node, join(this.#folder, `${program}.mjs`)];
+    const kept = Object.entries(process.env).filter(([name]) => !/^(ETCD|CORRAL_)/.test(name));
+    // Commands name their interpreter by "env node".
+    const PATH = `${dirname(this.#node)}:${process.env['PATH'] ?? ''}`;
+    const env = { ...Object.fromEntries(kept), PATH, ...environment };
+    return new Running(
+      spawn(file, [...rest, ...words], { env, stdio: ['ignore', 'pipe', 'pipe'] }),
+    );
+  }
+
+  /** Runs a program to its end. */
+  async run(program: Program, words: readonly string[], environment?: Environment): Promise<Ran> {
+    await using running = this.start(program, words, environment);
+    const code = await running.ended();
+    return { code, stdout: running.stdout, stderr: running.stderr };
+  }
+
+  /** The output of etcdctl; throws its complaint. */
+  async etcdctl(words: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await this.run('etcdctl', [...patient, ...words]);
+    if (code !== 0) throw new Error(`etcdctl ${words.join(' ')} ended with ${code}: ${stderr}`);
+    return stdout.trim();
+  }
+}
+
+type Environment = Readonly<Record<string, string>>;
+
+export class Running {
+  stdout = '';
+  stderr = '';
+  readonly #child: ChildProcess;
+  readonly #closed: Promise<unknown>;
+
+  constructor(child: ChildProcess) {
+    this.#child = child;
+    this.#closed = once(child, 'close');
+    child.stdout?.setEncoding('utf8').on('data', (text: string) => (this.stdout += text));
+    child.stderr?.setEncoding('utf8').on('data', (text: string) => (this.stderr += text));
+  }
+
+  /** Waits until it has said this. */
+  async says(text: string): Promise<void> {
+    const look = (): true | undefined => {
+      const { exitCode, signalCode } = this.#child;
+      if (this.stderr.includes(text)) return true;
+      if (exitCode === null && signalCode === null) return undefined;
+      throw new Error(`ended with ${exitCode ?? signalCode ?? ''}: ${this.stderr}`);
+    };
+    await poll(look, { what: `"${text}"`, timeoutMs: waitMs, clock: systemClock });
+  }
+
+  /** The exit code; -1 when a signal ended it. */
+  async ended(): Promise<number> {
+    await this.#closed;
+    return this.#child.exitCode ?? -1;
+  }
+
+  async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
+    this.#child.kill(signal);
+    await this.#closed;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop('SIGKILL');
+  }
+}
+
+/**
+ * The ways in which these programs are shipped, by a name for tests; called in a file's own scope. The commands
+ * under this very Node are left out: the tests of packages start them.
+ */
+export function allShipped(
+  ...programs: readonly OneFile[]
+): readonly (readonly [string, Shipped])[] {
+  const bundles = mkdtempSync(join(tmpdir(), 'corral-shipped-'));
+  beforeAll(() => {
+    const tool = join(installation, 'tools/bundle.js');
+    execFileSync(process.execPath, [tool, '--out', bundles, ...programs]);
+  });
+  afterAll(() => rmSync(bundles, { recursive: true, force: true }));
+  // Images have the Node that they were built with.
+  const inImages = new Shipped(process.execPath, bundles);
+  return [...allInstalled().slice(1), [`one file each, Node ${process.version}`, inImages]];
+}
+
+/** The commands of the installation, under every Node. */
+export function allInstalled(): readonly (readonly [string, Shipped])[] {
+  return nodes().map(([version, node]) => [`commands, Node ${version}`, new Shipped(node)]);
+}
+
+/** The Node that runs this, and those that CORRAL_TEST_NODES names and that our programs take. */
+function nodes(): readonly (readonly [string, string])[] {
+  const named = namedNodes().filter(([version]) => lackOfNode(version.slice(1)) === undefined);
+  if (named.length === 0) {
+    tellNotTested(
+      `our programs are tried with Node ${process.version} alone: CORRAL_TEST_NODES names no others`,
+    );
+  }
+  return [[process.version, process.execPath], ...named];
+}
+
+/** Those of CORRAL_TEST_NODES, which has colons between them: versions, and paths of binaries. */
+export function namedNodes(): readonly (readonly [string, string])[] {
+  const paths = (process.env['CORRAL_TEST_NODES'] ?? '').split(':').filter((path) => path !== '');
+  return paths.map((node) => {
+    const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' });
+    return [stdout.trim(), node];
+  });
+}
+
+/** A folder that goes with the test. */
+export async function temporaryFolder(): Promise<AsyncDisposable & { readonly path: string }> {
+  const path = await mkdtemp(join(tmpdir(), 'corral-shipped-'));
+  return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
+}

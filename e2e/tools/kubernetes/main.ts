@@ -1,0 +1,66 @@
+// The command behind `npm run trial:kubernetes`.
+import { parseArgs } from 'node:util';
+import { ClusterError, argumentsMessage, errorMessage } from '@corral/kit';
+import { newestEtcd } from '@corral/kit/testing';
+import { oneOf, positive } from '../../support/options.js';
+import { outageKinds } from './outage.js';
+import { findPrograms } from '@corral/kubernetes';
+import { runTrial } from './trial.js';
+
+const usage = `npm run trial:kubernetes -- [options]
+
+Runs the control plane of Kubernetes on a cluster, while its leader is killed, paused and cut off.
+
+  --store NAME    corral, or etcd (the newest one on PATH); default corral
+  --objects N     creates N objects (2000)
+`;
+
+async function main(): Promise<void> {
+  const { values } = parseArgs({
+    options: {
+      store: { type: 'string', default: 'corral' },
+      objects: { type: 'string', default: '2000' },
+      help: { type: 'boolean', short: 'h', default: false },
+    },
+  });
+  if (values.help) {
+    process.stdout.write(usage);
+    return;
+  }
+  const store = oneOf('--store', values.store, ['corral', 'etcd'] as const);
+  const objects = positive('--objects', values.objects);
+  const programs = findPrograms(process.env, { hasControllers: true });
+  if (store === 'etcd') process.env['PATH'] = newestEtcd(process.env['PATH']).path;
+  const interrupted = new AbortController();
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    // The second one ends this process as it is.
+    process.once(signal, () => interrupted.abort(new Error('interrupted')));
+  }
+  const say = (line: string): void => console.log(line);
+  const { signal } = interrupted;
+  const failed = await runTrial({
+    programs,
+    store,
+    outages: outageKinds,
+    objects,
+    say,
+    signal,
+  }).then(
+    () => false,
+    (error: unknown) => {
+      process.stderr.write(`the trial has failed: ${errorMessage(error)}\n`);
+      return true;
+    },
+  );
+  // Requests may still wait for a server that is gone.
+  process.exit(signal.aborted ? 130 : failed ? 1 : 0);
+}
+
+try {
+  await main();
+} catch (error) {
+  const [remedy = 'npm run trial:kubernetes -- --help tells more'] =
+    error instanceof ClusterError ? error.remedies : [];
+  process.stderr.write(`${argumentsMessage(error)}\n${remedy}\n`);
+  process.exitCode = 2;
+}

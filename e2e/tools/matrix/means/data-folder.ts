@@ -1,0 +1,62 @@
+// The files of a node's store while the node is down, as this machine reaches them.
+import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { docker } from '../../../support/on-engine.js';
+import type { Stage } from '../stage/stage.js';
+
+const place = 'var/lib/etcd2';
+
+/** Of a container it is the layer that the engine keeps of it: only to be touched while it is down. */
+export async function dataFolder(stage: Pick<Stage, 'cluster'>, node: string): Promise<string> {
+  const { root, container } = await stage.cluster.resolve(node);
+  if (root !== null) return join(root, place);
+  const layer = docker('inspect', '-f', '{{.GraphDriver.Data.UpperDir}}', container ?? '');
+  const folder = join(layer, place);
+  if (existsSync(folder)) return folder;
+  throw new Error(`the engine's files of ${node} are not on this machine: ${folder}`);
+}
+
+/** Paths of the log's segments, oldest first. */
+export function segmentsOf(folder: string): readonly string[] {
+  return filesOf(join(folder, 'member/wal'), '.wal');
+}
+
+/** Paths of the snapshots, oldest first. */
+export function snapshotsOf(folder: string): readonly string[] {
+  return filesOf(join(folder, 'member/snap'), '.snap');
+}
+
+/** Where the zeros begin that a segment was prepared with. */
+export function writtenEnd(path: string): number {
+  const bytes = readFileSync(path);
+  let end = bytes.length;
+  while (end > 0 && bytes[end - 1] === 0) end -= 1;
+  return end;
+}
+
+/** Puts zeros over a part of a file, as a lost write leaves it. */
+export function clear(path: string, from: number, to: number): void {
+  const bytes = readFileSync(path);
+  bytes.fill(0, Math.max(0, from), to);
+  writeFileSync(path, bytes);
+}
+
+/** Puts bytes there that are no record. */
+export function scribble(path: string, from: number, to: number): void {
+  const bytes = readFileSync(path);
+  bytes.fill('half a record', from, to);
+  writeFileSync(path, bytes);
+}
+
+export function flipBit(path: string, at: number): void {
+  const bytes = readFileSync(path);
+  bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
+  writeFileSync(path, bytes);
+}
+
+function filesOf(folder: string, end: string): readonly string[] {
+  return readdirSync(folder)
+    .filter((name) => name.endsWith(end))
+    .sort()
+    .map((name) => join(folder, name));
+}

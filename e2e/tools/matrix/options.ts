@@ -1,0 +1,91 @@
+// The command line of the matrix.
+import { parseArgs } from 'node:util';
+import type { RuntimeKind } from '@corral/cluster';
+import { apiNames } from '@corral/cluster';
+import { argumentsMessage } from '@corral/kit';
+import { oneOf, positive } from '../../support/options.js';
+import { chooseRows, rows } from './rows/all.js';
+import type { Row } from './rows/row.js';
+import type { Subject } from './runs/runner.js';
+
+export type MatrixOptions = {
+  readonly rows: readonly Row[];
+  readonly runtime: RuntimeKind;
+  readonly subject: Subject;
+  readonly repeat: number;
+  readonly seed: number;
+  readonly minutes: number | undefined;
+  readonly json: boolean;
+  /** A folder for the table as Markdown. */
+  readonly write: string | undefined;
+};
+
+export const usage = `npm run matrix -- [ROW...] [options]
+
+Breaks clusters in every way of the fault matrix and says what was promised and what was seen.
+ROW is a number (E5), one variant (E5b) or a range (E7-E12); without any, all but the long ones:
+${rows
+  .filter((row) => row.onlyNamed === true)
+  .map((row) => `  ${row.id.padEnd(8)} ${row.fault}`)
+  .join('\n')}
+
+  --runtime process|docker   where the nodes live (process)
+  --api v2|v3                by which clients ask (v2); v3 adds locks by lease to every row
+  --store corral|etcd        whose promises are tried (corral); etcd is the program of this machine, and has v3
+  --repeat N                 plays each row N times (1)
+  --seed N                   determines what is random; each repetition counts on from it
+  --minutes M                how long rows that go on for a while do so
+  -o json                    one object on stdout instead of a table
+  --write FOLDER             writes the table there, as Markdown
+
+Exit codes: 0 everything held that could be tried, 2 usage, 9 a promise was broken, 130 interrupted.
+`;
+
+/** Throws an error with a message for people. */
+export function readOptions(words: readonly string[], seed: number): MatrixOptions | 'help' {
+  const { values, positionals } = parseArgs({
+    args: [...words],
+    allowPositionals: true,
+    options: {
+      runtime: { type: 'string', default: 'process' },
+      api: { type: 'string' },
+      store: { type: 'string', default: 'corral' },
+      repeat: { type: 'string', default: '1' },
+      seed: { type: 'string', default: String(seed) },
+      minutes: { type: 'string' },
+      output: { type: 'string', short: 'o', default: 'table' },
+      write: { type: 'string' },
+      help: { type: 'boolean', short: 'h', default: false },
+    },
+  });
+  if (values.help) return 'help';
+  const runtime = oneOf('--runtime', values.runtime, ['process', 'docker']);
+  const output = oneOf('-o', values.output, ['table', 'json']);
+  const chosen = chooseRows(positionals);
+  if (chosen === undefined) {
+    const known = rows.map((row) => row.id).join(' ');
+    throw new Error(`no such row: ${positionals.join(' ')}. There are: ${known}`);
+  }
+  return {
+    rows: chosen,
+    runtime,
+    subject: readSubject(values.store, values.api),
+    repeat: positive('--repeat', values.repeat),
+    seed: positive('--seed', values.seed),
+    minutes: values.minutes === undefined ? undefined : positive('--minutes', values.minutes),
+    json: output === 'json',
+    write: values.write,
+  };
+}
+
+function readSubject(storeName: string, asked: string | undefined): Subject {
+  const store = oneOf('--store', storeName, ['corral', 'etcd']);
+  const api = oneOf('--api', asked ?? (store === 'etcd' ? 'v3' : 'v2'), apiNames);
+  if (store === 'etcd' && api === 'v2') throw new Error('--store etcd has the v3 API alone');
+  return { api, store };
+}
+
+/** What was wrong with the words, and where to read on. */
+export function usageError(error: unknown): string {
+  return `${argumentsMessage(error)}\nnpm run matrix -- --help tells more\n`;
+}

@@ -1,0 +1,120 @@
+// Plays rows: a fresh cluster for each run, the scenario, then the judgement that all rows share.
+import { once } from 'node:events';
+import { ClusterError } from '@corral/cluster';
+import type { ApiName, RuntimeKind } from '@corral/cluster';
+import { errorMessage, seededPrng, systemClock } from '@corral/kit';
+import { World } from '../../../support/world.js';
+import type { Row } from '../rows/row.js';
+import type { Figure } from '../stage/figure.js';
+import { judge } from '../stage/judge.js';
+import { Stage } from '../stage/stage.js';
+
+/** Whose promises are tried, and by which API clients ask it. */
+export type Subject = { readonly api: ApiName; readonly store: 'corral' | 'etcd' };
+
+export type RunResult = {
+  readonly row: Row;
+  readonly runtime: RuntimeKind;
+  readonly seed: number;
+  /** `not judged`: nothing was wrong but what a machine this busy explains as well. */
+  readonly verdict: 'held' | 'broken' | 'not judged' | 'not here';
+  /** The faults that were in force, as was seen. */
+  readonly injected: readonly string[];
+  readonly figures: readonly Figure[];
+  /** Observations that are no figures. */
+  readonly notes: readonly string[];
+  /** Each broken promise in a sentence; of `not here` the reason. */
+  readonly reasons: readonly string[];
+  readonly ms: number;
+};
+
+/** Rows judge how soon things come; that they come is waited for, also where others use the machine. */
+const patience = 4;
+
+export type RunOptions = {
+  readonly runtime: RuntimeKind;
+  /** Default: Corral's store, by the v2 API. */
+  readonly subject?: Subject;
+  readonly seed: number;
+  readonly minutes?: number | undefined;
+  readonly say?: (text: string) => void;
+  /** Ends the row where it is; all of it is undone. */
+  readonly signal?: AbortSignal;
+};
+
+/** Never rejects: what goes wrong is the result. */
+export async function runRow(row: Row, options: RunOptions): Promise<RunResult> {
+  const { runtime, seed, minutes, say = () => undefined, signal } = options;
+  const { api, store } = options.subject ?? { api: 'v2', store: 'corral' };
+  const isForCorral = store === 'etcd' && row.needsCorral === true;
+  const missing = isForCorral ? "the row is about Corral's own store" : row.missing?.(runtime);
+  const facts = { row, runtime, seed };
+  const nothing: Pick<RunResult, 'injected' | 'figures' | 'notes'> & Partial<Stage> = {
+    injected: [],
+    figures: [],
+    notes: [],
+  };
+  if (missing !== undefined) {
+    return { ...facts, ...nothing, verdict: 'not here', reasons: [missing], ms: 0 };
+  }
+  const begun = systemClock.now();
+  const reasons: string[] = [];
+  let stage: Stage | undefined;
+  try {
+    const means = store === 'etcd' ? { store } : {};
+    const booting = World.boot({ workers: 0, ...row.cluster, ...means, runtime }, signal);
+    await using world = await booting.catch((error: unknown) => {
+      throw new Error(`not tried, there was no cluster: ${errorMessage(error)}`, { cause: error });
+    });
+    world.patience = patience;
+    stage = new Stage({ world, runtime, api, seed, minutes, say, prng: seededPrng(seed) });
+    await play(row, stage, signal);
+  } catch (error) {
+    reasons.push(errorMessage(error));
+  }
+  const { injected, figures, notes, unavailable, unjudged = [], slowdown = 1 } = stage ?? nothing;
+  const all = [...(stage?.reasons ?? []), ...reasons];
+  const ms = systemClock.now() - begun;
+  const seen = { ...facts, injected, figures, notes, ms };
+  if (all.length > 0) return { ...seen, verdict: 'broken', reasons: all };
+  if (unavailable !== undefined) return { ...seen, verdict: 'not here', reasons: [unavailable] };
+  if (unjudged.length === 0) return { ...seen, verdict: 'held', reasons: [] };
+  const busy = `the machine was ${slowdown.toFixed(1)} times as slow as alone`;
+  return { ...seen, verdict: 'not judged', reasons: [...unjudged, busy] };
+}
+
+/** What clients were told is judged also where the row went wrong: it is what matters most. */
+async function play(row: Row, stage: Stage, signal: AbortSignal | undefined): Promise<void> {
+  stage.leaders.start();
+  try {
+    try {
+      await untilAborted(row.run(stage), signal);
+    } catch (error) {
+      signal?.throwIfAborted();
+      if (error instanceof ClusterError && error.code === 'E_FAULT_UNAVAILABLE') {
+        stage.unavailable = errorMessage(error);
+      } else stage.reasons.push(errorMessage(error));
+    } finally {
+      await stage.undoAll();
+    }
+    await untilAborted(judge(stage), signal);
+  } finally {
+    await stage.end();
+  }
+}
+
+/** As `work`, or rejects at once; what goes on in it then fails on a cluster that is gone. */
+async function untilAborted(work: Promise<void>, signal?: AbortSignal): Promise<void> {
+  if (signal === undefined) return work;
+  signal.throwIfAborted();
+  const over = new AbortController();
+  const aborted = once(signal, 'abort', { signal: over.signal }).then(() =>
+    signal.throwIfAborted(),
+  );
+  try {
+    await Promise.race([work, aborted]);
+  } finally {
+    aborted.catch(() => undefined);
+    over.abort();
+  }
+}

@@ -1,0 +1,117 @@
+// What `npm run trial:programs` and `trial:operators` share: they try each program of a list as it is and mended, and
+// print a table.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { argumentsMessage, errorMessage } from '@corral/kit';
+import { oneOf } from '../../support/options.js';
+import { isSuccess, judge, textOf } from './judge.js';
+import type { Result } from './judge.js';
+import type { Program } from './programs.js';
+import { missingFor, tryProgram } from './trial.js';
+import type { Trial } from './trial.js';
+
+export type Series = {
+  /** Its directory in e2e/corpus, and its script behind `trial:`. */
+  readonly name: string;
+  readonly usage: string;
+  /** What `usage` calls the name of a program. */
+  readonly placeholder: string;
+  readonly programs: readonly Program[];
+  /** More of `corral try`. */
+  readonly flags: readonly string[];
+  /** Why nothing can be tried on this machine. */
+  readonly obstacle?: string | undefined;
+  /** So many mistakes may be missed: of all programs, and of those that the command line names. */
+  readonly missedMax: { readonly ofAll: number; readonly ofNamed: number };
+  /** The exit code where more are missed, a fixed program does not pass, a trial breaks off, or none is tried. */
+  readonly failureCode: number;
+};
+
+const root = join(import.meta.dirname, '../../../..');
+
+/** Does what the command line asks for, and gives the exit code. */
+export async function runSeries(series: Series): Promise<number> {
+  try {
+    const names = readNames(series);
+    if (names !== 'help') return await playAll(series, names);
+    process.stdout.write(series.usage);
+    return 0;
+  } catch (error) {
+    const hint = `npm run trial:${series.name} -- --help tells more`;
+    process.stderr.write(`${argumentsMessage(error)}\n${hint}\n`);
+    return 2;
+  }
+}
+
+/** Throws an error with a message for people. */
+function readNames({ placeholder, programs }: Series): readonly string[] | 'help' {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: { help: { type: 'boolean', short: 'h', default: false } },
+  });
+  if (values.help) return 'help';
+  const names = programs.map(({ name }) => name);
+  return positionals.map((word) => oneOf(placeholder, word, names));
+}
+
+/** The exit code. */
+async function playAll(series: Series, names: readonly string[]): Promise<number> {
+  if (series.obstacle !== undefined) {
+    process.stderr.write(`${series.obstacle}\n`);
+    return series.failureCode;
+  }
+  const isAll = names.length === 0;
+  const chosen = series.programs.filter(({ name }) => isAll || names.includes(name));
+  const scratch = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
+  const results: Result[] = [];
+  try {
+    process.stdout.write('| program | mistake | failures that show it | time |\n');
+    process.stdout.write('| --- | --- | --- | --- |\n');
+    for (const program of chosen) results.push(await play(program, series, scratch));
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
+  const count = (wanted: Result): number => results.filter((one) => one === wanted).length;
+  const tried = results.length - count('not tried');
+  process.stdout.write(
+    `\n${count('found')} of ${tried} mistakes found, ${count('alarm')} false alarms, ` +
+      `${count('unproven')} fixed programs not shown to survive\n`,
+  );
+  const missedMax = isAll ? series.missedMax.ofAll : series.missedMax.ofNamed;
+  return isSuccess(results, missedMax) ? 0 : series.failureCode;
+}
+
+/** Prints a line for the program as it is, and one for the mended one. */
+async function play(
+  { name, mistake, exposedBy, kill }: Program,
+  series: Series,
+  scratch: string,
+): Promise<Result> {
+  const folder = join(root, 'e2e/corpus', series.name, name);
+  const say = (...cells: readonly string[]): void => {
+    process.stdout.write(`| ${[name, ...cells].join(' | ')} |\n`);
+  };
+  const missing = missingFor(folder);
+  if (missing !== undefined) {
+    say(mistake, `not tried: apt-get install ${missing}`, '');
+    return 'not tried';
+  }
+  const tried = (isMended: boolean): Promise<Trial | string> =>
+    tryProgram(folder, { isMended, root, scratch, kill, flags: series.flags }).catch(errorMessage);
+  // Both wait most of the time.
+  const [wrong, right] = await Promise.all([tried(false), tried(true)]);
+  if (typeof wrong === 'string' || typeof right === 'string') {
+    const problems = [wrong, right].filter((one) => typeof one === 'string');
+    process.stderr.write(`${name}: ${problems.join('\n')}\n`);
+    say(mistake, 'no result', '');
+    return 'broke off';
+  }
+  const result = judge({ exposedBy }, wrong, right);
+  const miss = result === 'missed' ? `**missed**: no finding with ${exposedBy.join(', ')}; ` : '';
+  const doubt = result === 'alarm' || result === 'unproven' ? `**${result}**: ` : '';
+  say(mistake, `${miss}${textOf(wrong)}`, wrong.time);
+  say('none', `${doubt}${textOf(right)}`, right.time);
+  return result;
+}

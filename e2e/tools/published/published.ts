@@ -1,0 +1,99 @@
+// Published programs and recipes, each with an ordinary test in the folder of its name.
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import type { Trial } from '../programs/trial.js';
+
+export type Published = {
+  /** Its folder. */
+  readonly name: string;
+  /** Packages of Debian that its test needs, the program's own first. Without any it is npm's `etcd3`. */
+  readonly debian: readonly string[];
+  /** Failures that break it each time, as `corral try --only` takes them. Without any it survives all. */
+  readonly breaks: readonly string[];
+};
+
+const go = ['golang-etcd-server-dev', 'golang-go'];
+
+export const published: readonly Published[] = [
+  {
+    name: 'patroni',
+    debian: ['patroni', 'postgresql'],
+    breaks: [
+      'Txn: if /service/shop/initialize does not exist: put /service/shop/initialize#1=answer-lost',
+    ],
+  },
+  {
+    name: 'go-mutex',
+    debian: go,
+    breaks: ['Get all below report/#1=lease-expired'],
+  },
+  {
+    name: 'go-election',
+    debian: go,
+    breaks: ['Get all below printer/#1=lease-expired'],
+  },
+  {
+    name: 'go-queue',
+    debian: go,
+    breaks: [
+      'Txn: if orders/* does not exist: put orders/*#1=answer-lost',
+      'Txn: if orders/* is unchanged: delete orders/*#1=answer-lost',
+    ],
+  },
+  {
+    name: 'node-lock',
+    debian: [],
+    breaks: [],
+  },
+  {
+    name: 'node-election',
+    debian: [],
+    breaks: ['Watch election/printer/{lease}: delete election/printer/{lease}#1=watch-compacted'],
+  },
+  {
+    name: 'python-lock',
+    debian: ['python3-etcd3'],
+    breaks: [
+      'Txn: if /locks/report does not exist: put /locks/report; else get /locks/report#1=lease-expired',
+    ],
+  },
+  {
+    name: 'tooz-lock',
+    debian: ['python3-tooz'],
+    breaks: [
+      'PUT /v2/keys/cmVwb3J0 if it does not exist#1=answer-lost',
+      'PUT /v2/keys/cmVwb3J0 if it does not exist#1=refused',
+      'DELETE /v2/keys/cmVwb3J0 if it is unchanged#1=answer-lost',
+    ],
+  },
+];
+
+/** What a trial shows otherwise than it is known: failures that break the program no longer, or now. */
+export function surprisesIn(
+  { breaks }: Pick<Published, 'breaks'>,
+  { found, survived }: Pick<Trial, 'found' | 'survived'>,
+): readonly string[] {
+  const gone = breaks.filter((one) => !found.includes(one));
+  if (breaks.length > 0) return gone.map((one) => `no longer ${one}`);
+  return survived === 0 ? ['it survived nothing'] : found.map((one) => `now ${one}`);
+}
+
+/** The package and its version, or those that are missing. */
+export function installed({
+  debian,
+}: Published): { readonly version: string } | { readonly missing: string } {
+  if (debian.length === 0) {
+    const file = new URL('../../../../node_modules/etcd3/package.json', import.meta.url);
+    const { version } = JSON.parse(readFileSync(file, 'utf8')) as { readonly version: string };
+    return { version: `etcd3 ${version}` };
+  }
+  const versions = debian.map((name) => {
+    const words = ['-W', '-f', '${db:Status-Status} ${Version}', name];
+    const { error, stdout } = spawnSync('dpkg-query', words, { encoding: 'utf8' });
+    return error === undefined ? /^installed (.+)$/.exec(stdout)?.[1] : undefined;
+  });
+  const missing = debian.filter((_, index) => versions[index] === undefined);
+  return missing.length > 0
+    ? { missing: missing.join(' ') }
+    : { version: `${debian[0] ?? ''} ${versions[0] ?? ''}` };
+}

@@ -1,0 +1,153 @@
+// The command behind `npm run trial:swarm`. Each step is a command that people could type themselves.
+import { chmodSync, cpSync, mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { removeTemporary } from '@corral/cluster';
+import { errorMessage, poll, systemClock } from '@corral/kit';
+import { Steps } from './steps.js';
+
+/** The exit code of a check that found a lost write or a wrong answer. */
+const foundWrong = 9;
+const machines = ['w1', 'w2', 'w3'] as const;
+
+/** An engine asks a registry for the image at each start of a container, unless the variable is set. */
+const engine = `  units:
+    - name: docker.service
+      command: start
+      drop-ins:
+        - name: 50-images.conf
+          content: |
+            [Service]
+            Environment=DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1
+`;
+/** It manages the swarm, and has the only store that is not of the stack. */
+const manager = `#cloud-config
+coreos:
+  etcd2:
+    advertise-client-urls: http://$private_ipv4:2379
+    listen-client-urls: http://0.0.0.0:2379
+    listen-peer-urls: http://$private_ipv4:2380
+    initial-advertise-peer-urls: http://$private_ipv4:2380
+${engine}`;
+
+/** Writes the stack; its text. */
+async function exportStack(steps: Steps, folder: string): Promise<string> {
+  await steps.run('corral up default --runtime process --central 3 --workers 0 --enable-v3');
+  await steps.run('corral export swarm default --out .');
+  await steps.run('corral down default');
+  return readFileSync(join(folder, 'stack.yaml'), 'utf8');
+}
+
+/** Makes a swarm of the engines inside of nodes; the endpoint that each machine will have. */
+async function makeSwarm(steps: Steps, folder: string): Promise<ReadonlyMap<string, string>> {
+  writeFileSync(join(folder, 'manager.yaml'), manager);
+  writeFileSync(join(folder, 'machine.yaml'), `#cloud-config\ncoreos:\n${engine}`);
+  await steps.run(
+    'corral up machines --runtime docker --central 1 --workers 3 --cloud-config central=manager.yaml --cloud-config worker=machine.yaml',
+  );
+  const address = "docker info -f '{{.Swarm.NodeAddr}}'";
+  await steps.run('corral exec n1 -- docker swarm init --advertise-addr eth0');
+  const token = await steps.run('corral exec n1 -- docker swarm join-token -q worker');
+  const first = await steps.run(`corral exec n1 -- ${address}`);
+  const endpoints = new Map<string, string>();
+  for (const machine of machines) {
+    await steps.run(`corral exec ${machine} -- docker swarm join --token ${token} ${first}:2377`);
+    endpoints.set(
+      machine,
+      `http://${await steps.run(`corral exec ${machine} -- ${address}`)}:2379`,
+    );
+  }
+  return endpoints;
+}
+
+/** Follows the comments of the stack. */
+async function deploy(steps: Steps, stack: string): Promise<void> {
+  const [, image = ''] = /^ {2}image: (\S+)$/m.exec(stack) ?? [];
+  for (const machine of machines) {
+    await steps.run(`docker save ${image} | corral exec ${machine} -- docker load`);
+  }
+  for (const [label] of stack.matchAll(/docker node update --label-add \S+ MACHINE-\d/g)) {
+    await steps.run(`corral exec n1 -- ${label.replace('MACHINE-', 'w')}`);
+  }
+  await steps.run('corral cp stack.yaml n1:/root/stack.yaml');
+  // No registry has the image.
+  await steps.run(
+    'corral exec n1 -- docker stack deploy --resolve-image never -c /root/stack.yaml default',
+  );
+}
+
+async function untilHealthy(endpoints: Iterable<string>): Promise<void> {
+  for (const endpoint of endpoints) {
+    const look = async (): Promise<true | undefined> => {
+      const answer = await fetch(`${endpoint}/health`, { signal: AbortSignal.timeout(2000) });
+      return answer.ok ? true : undefined;
+    };
+    await poll(() => look().catch(() => undefined), {
+      clock: systemClock,
+      what: `${endpoint} to be healthy`,
+      timeoutMs: 120_000,
+    });
+  }
+}
+
+/** For `--nemesis`: kills the machine with the endpoint, and starts it again. */
+function writeNemesis(path: string, endpoints: ReadonlyMap<string, string>): void {
+  const cases = [...endpoints].map(([machine, endpoint]) => `${endpoint}) node=${machine} ;;\n`);
+  writeFileSync(
+    path,
+    `#!/bin/sh
+case $NEMESIS_TARGET in
+${cases.join('')}esac
+case $1 in
+start) corral node kill -q $node ;;
+stop) corral node start -q $node ;;
+esac
+`,
+  );
+  chmodSync(path, 0o755);
+}
+
+async function play(steps: Steps, folder: string): Promise<void> {
+  await steps.run('corral image build node etcd2');
+  const stack = await exportStack(steps, folder);
+  const endpoints = await makeSwarm(steps, folder);
+  await deploy(steps, stack);
+  await untilHealthy(endpoints.values());
+  writeNemesis(join(folder, 'break'), endpoints);
+  const all = [...endpoints.values()].join(',');
+  await steps.run(`corral check run --endpoints ${all} --time 60s --nemesis ./break`);
+  await steps.run('corral exec n1 -- docker stack ps default');
+}
+
+/** The report of a failed check outlives the trial. */
+function keepReport(folder: string): void {
+  const name = readdirSync(folder).find((one) => one.startsWith('corral-check-'));
+  if (name === undefined) return;
+  cpSync(join(folder, name), name, { recursive: true });
+  process.stderr.write(`the report of the check is in ${name}\n`);
+}
+
+// Tests remove what a killed run leaves in a folder of this name.
+const folder = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
+const programs = join(import.meta.dirname, '../../../../packages/cli/bin');
+const steps = new Steps(folder, {
+  ...process.env,
+  PATH: `${programs}${delimiter}${process.env['PATH'] ?? ''}`,
+  CORRAL_HOME: join(folder, 'home'),
+});
+for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+  // The second one ends this process as it is.
+  process.once(signal, () => {
+    steps.interrupt();
+  });
+}
+try {
+  await play(steps, folder);
+} catch (error) {
+  process.stderr.write(`${errorMessage(error)}\n`);
+  if (steps.exitCode === foundWrong) keepReport(folder);
+} finally {
+  await steps.last('corral down --all');
+  await removeTemporary(folder);
+  process.exitCode = steps.exitCode;
+}
