@@ -34,6 +34,8 @@ type Variables = Readonly<Record<string, string | undefined>>;
 
 /** The time that controllers get to react to a reset. */
 const settlingMs = 200;
+/** Versions of Kubernetes differ in what their controllers write at the start, so readiness cannot list it all. */
+const quietMs = 500;
 
 export class Testbed implements AsyncDisposable {
   readonly witness = new KubernetesWitness(systemClock);
@@ -139,7 +141,10 @@ export class Testbed implements AsyncDisposable {
       KUBERNETES_SERVICE_PORT: undefined,
     };
     this.#groups = await this.#groupsNow();
-    this.#baseline = await Baseline.of(this.#store);
+    this.#baseline =
+      this.#options.programs.controllers === undefined
+        ? await Baseline.of(this.#store)
+        : await Baseline.whenQuiet(this.#store, () => systemClock.sleep(quietMs));
   }
 
   async #groupsNow(): Promise<readonly string[]> {

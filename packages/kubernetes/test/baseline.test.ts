@@ -32,3 +32,18 @@ it('names the objects that keep coming back', async () => {
 
   await expect(baseline.settle(noPause)).rejects.toThrow(/still changing.*pods\/default\/web/);
 });
+
+it('includes an object that a controller writes just after the start', async () => {
+  const kvs: { key: string; valueBytes: Buffer }[] = [];
+  const store = { list: () => Promise.resolve({ kvs }), txn: () => Promise.resolve({}) };
+  const late = ['a', 'b'].map((name) => ({
+    key: `/registry/${name}`,
+    valueBytes: Buffer.alloc(0),
+  }));
+  const writeOne = (): Promise<void> => Promise.resolve(void kvs.push(...late.splice(0, 1)));
+
+  const baseline = await Baseline.whenQuiet(store as unknown as Etcd3Client, writeOne);
+
+  expect(kvs).toHaveLength(2);
+  expect(await baseline.settle(noPause)).toEqual([]);
+});

@@ -1,5 +1,6 @@
 // The objects that a control plane began with, and the way back to them. It leads through the store, below the API
 // server: so no finalizer holds an object, and no namespace waits for a controller.
+import { isDeepStrictEqual } from 'node:util';
 import type { Etcd3Client, Operation } from '@corral/etcd-client/v3';
 import { ClusterError } from '@corral/kit';
 import { isRenewed, ownPrefix } from '../changes/stored.js';
@@ -32,6 +33,18 @@ export class Baseline {
 
   static async of(store: Etcd3Client, prefix = ownPrefix): Promise<Baseline> {
     return new Baseline(store, prefix, await valuesIn(store, prefix));
+  }
+
+  /** Taken once nothing has changed during a `pause`, for a server whose controllers have only just started. */
+  static async whenQuiet(store: Etcd3Client, pause: () => Promise<void>): Promise<Baseline> {
+    let values = await valuesIn(store, ownPrefix);
+    for (let round = 1; round < roundsMax; round += 1) {
+      const before = values;
+      await pause();
+      values = await valuesIn(store, ownPrefix);
+      if (isDeepStrictEqual(values, before)) break;
+    }
+    return new Baseline(store, ownPrefix, values);
   }
 
   /** Restores until nothing differs, with `pause` between the rounds. Throws ClusterError. */

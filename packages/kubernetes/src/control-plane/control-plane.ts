@@ -7,7 +7,8 @@ import { basename, join } from 'node:path';
 import { ClusterError, PollTimeoutError, errorMessage, poll, systemClock } from '@corral/kit';
 import { freePort } from '@corral/witness/kubernetes';
 import { KubernetesApi } from './api.js';
-import type { KubernetesObject } from './api.js';
+import { areControllersReady } from './controllers-ready.js';
+import type { Listed } from './controllers-ready.js';
 import { startGuarded } from './guarded.js';
 import { runNodes } from './nodes.js';
 import type { Programs } from './programs.js';
@@ -68,7 +69,7 @@ export class ControlPlane implements AsyncDisposable {
     for (const { process, log } of this.#servers) {
       if (process.exitCode === null && process.signalCode === null) continue;
       const end = readFileSync(log, 'utf8').trimEnd().split('\n').slice(-logLinesMax).join('\n');
-      throw new ClusterError('E_FAILED', `${basename(log, '.log')} has ended:\n${end}`);
+      throw new ClusterError('E_FAILED', `${basename(log, '.log')} has exited:\n${end}`);
     }
     if (this.#problemOfNodes === undefined) return;
     throw new ClusterError('E_FAILED', `the nodes have failed: ${this.#problemOfNodes}`);
@@ -145,14 +146,11 @@ export class ControlPlane implements AsyncDisposable {
       signal: this.#ended.signal,
       onProblem: (error) => (this.#problemOfNodes ??= errorMessage(error)),
     });
-    await this.until('nodes that take pods', async () => {
-      const { items } = await this.api.ask<{ items: KubernetesObject[] }>('GET', '/api/v1/nodes');
-      const open = items.filter(({ spec }) => spec?.['taints'] === undefined);
-      return (
-        open.length >= nodes.length &&
-        this.#has('/api/v1/namespaces/default/serviceaccounts/default')
-      );
-    });
+    const list = async (path: string): Promise<readonly Listed[]> =>
+      (await this.api.ask<{ items: Listed[] }>('GET', path)).items;
+    await this.until('start of the Kubernetes controllers', () =>
+      areControllersReady(list, nodes.length),
+    );
   }
 
   /** Rejects where the object is not there. */

@@ -1,0 +1,45 @@
+// Whether the controllers of a new control plane have finished their initial work. Anything that they write later is
+// missing from the baseline, so each reset would undo it and they would write it again, without end.
+import { isDeepStrictEqual } from 'node:util';
+import type { KubernetesObject } from './api.js';
+
+type Labels = Readonly<Record<string, string>>;
+export type Listed = KubernetesObject & {
+  readonly metadata: { readonly labels?: Labels };
+  /** Of cluster roles. */
+  readonly rules?: readonly unknown[] | null;
+  readonly aggregationRule?: {
+    readonly clusterRoleSelectors: readonly { readonly matchLabels?: Labels }[];
+  };
+};
+
+/** Controllers create these in every namespace. */
+const inEachNamespace = { serviceaccounts: 'default', configmaps: 'kube-root-ca.crt' };
+
+export async function areControllersReady(
+  list: (path: string) => Promise<readonly Listed[]>,
+  nodeCount: number,
+): Promise<boolean> {
+  const nodes = await list('/api/v1/nodes');
+  if (nodes.filter(({ spec }) => spec?.['taints'] === undefined).length < nodeCount) return false;
+  const namespaces = await list('/api/v1/namespaces');
+  for (const [kind, name] of Object.entries(inEachNamespace)) {
+    const objects = await list(`/api/v1/${kind}`);
+    const found = objects.filter(({ metadata }) => metadata.name === name);
+    if (found.length < namespaces.length) return false;
+  }
+  const roles = await list('/apis/rbac.authorization.k8s.io/v1/clusterroles');
+  return roles.every((role) => isAggregated(role, roles));
+}
+
+/** `view` is aggregated into `edit`, and that into `admin`, one after the other. */
+function isAggregated({ aggregationRule, rules }: Listed, roles: readonly Listed[]): boolean {
+  return (aggregationRule?.clusterRoleSelectors ?? [])
+    .flatMap(({ matchLabels = {} }) => roles.filter((role) => hasLabels(role, matchLabels)))
+    .flatMap((role) => role.rules ?? [])
+    .every((wanted) => rules?.some((rule) => isDeepStrictEqual(rule, wanted)) === true);
+}
+
+function hasLabels({ metadata }: Listed, labels: Labels): boolean {
+  return Object.entries(labels).every(([name, value]) => metadata.labels?.[name] === value);
+}
