@@ -147,7 +147,7 @@ function figuresOf(results: Pair<readonly Turn[]>, cases: readonly Case[]): read
       figure(results, what, 'ms', (turn) => turn.cases[i]?.tookMs ?? Number.NaN, { ratioMost: 1 }),
     ),
     {
-      what: 'elections meanwhile',
+      what: 'elections during these',
       unit: '',
       values: [electionsOf(results[0]), electionsOf(results[1])],
       goal: { most: 0 },
@@ -155,9 +155,9 @@ function figuresOf(results: Pair<readonly Turn[]>, cases: readonly Case[]): read
     ...waitsOf(results, 'writes'),
     ...waitsOf(results, 'reads'),
     memory('memory of a member, loaded', ({ loaded }) => loaded),
-    memory('behind these requests', ({ played }) => played),
+    memory('after these requests', ({ played }) => played),
     memory('after a restart', ({ again }) => again),
-    figure(results, 'restart to the first write', 'ms', ({ restartMs }) => restartMs, {
+    figure(results, 'restart, until the first write', 'ms', ({ restartMs }) => restartMs, {
       ratioMost: 1,
     }),
   ];
@@ -165,7 +165,7 @@ function figuresOf(results: Pair<readonly Turn[]>, cases: readonly Case[]): read
 
 /** The waits of single requests: quiet, and in the worst of the cases. */
 function waitsOf(results: Pair<readonly Turn[]>, kind: keyof Waits): readonly Figure[] {
-  const quiet = figure(results, `${kind} of others, p99, quiet`, 'ms', (turn) => {
+  const quiet = figure(results, `other clients' ${kind}, p99, undisturbed`, 'ms', (turn) => {
     return turn.quiet[kind].p99;
   });
   const worst = (of: 'p99' | 'slowest') => (turn: Turn) =>
@@ -173,8 +173,8 @@ function waitsOf(results: Pair<readonly Turn[]>, kind: keyof Waits): readonly Fi
   const most = Math.round(median(quiet.values[0]) + slowerMostMs);
   return [
     quiet,
-    figure(results, 'p99 in the worst of these', 'ms', worst('p99'), { most, ratioMost: 1 }),
-    figure(results, 'slowest, quiet', 'ms', (turn) => turn.quiet[kind].slowest),
-    figure(results, 'slowest in the worst', 'ms', worst('slowest')),
+    figure(results, 'p99 during the worst of these', 'ms', worst('p99'), { most, ratioMost: 1 }),
+    figure(results, 'slowest, undisturbed', 'ms', (turn) => turn.quiet[kind].slowest),
+    figure(results, 'slowest during the worst of these', 'ms', worst('slowest')),
   ];
 }

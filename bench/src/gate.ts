@@ -11,7 +11,7 @@ export function dearer(results: readonly Result[], tolerance: number): readonly 
 /** For people: by how much. */
 export function describeCost(result: Result): string {
   const percent = Math.round((costOf(result) - 1) * 100);
-  return `${result.what}: ${percent} % more CPU time a request`;
+  return `${result.what}: ${percent} % more CPU time per request`;
 }
 
 function costOf({ figures }: Result): number {

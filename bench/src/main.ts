@@ -7,7 +7,6 @@ import { errorMessage } from '@corral/kit';
 import { endAll } from './children.js';
 import { measureComponents } from './components.js';
 import { dearer, describeCost } from './gate.js';
-import { listFiles } from './inside/files.js';
 import { explainSlowest } from './inside/slowest.js';
 import { showTrace } from './inside/trace.js';
 import { readOptions, usage, usageError } from './options.js';
@@ -63,7 +62,7 @@ async function play(
       const say = (text: string): void => void stderr.write(`${row.id.padEnd(12)} ${text}\n`);
       const theirs = opponent(row.api ?? 'v2');
       if (theirs === undefined) {
-        say('left out: no etcd on PATH has the v2 API');
+        say('skipped: no etcd on PATH has the v2 API');
         continue;
       }
       const sides: Pair<Side> = [ours, theirs];
@@ -109,7 +108,7 @@ async function judged(
 ): Promise<readonly Result[]> {
   const doubtful = tolerance === undefined ? [] : dearer(results, tolerance);
   if (tolerance === undefined || doubtful.length === 0) return [];
-  for (const result of doubtful) stderr.write(`${describeCost(result)}: measured once more\n`);
+  for (const result of doubtful) stderr.write(`${describeCost(result)}: measuring again\n`);
   const ids = doubtful.map(({ id }) => id);
   return dearer(await playAgain(rows.filter(({ id }) => ids.includes(id))), tolerance);
 }
@@ -129,7 +128,7 @@ async function main(options: BenchOptions): Promise<number> {
   const missing = neededBy(options).find(([program]) => !isInstalled(program));
   if (missing !== undefined) {
     const [program, from] = missing;
-    stderr.write(`${program} is not on this machine: apt-get install ${from}\n`);
+    stderr.write(`${program} is not installed: apt-get install ${from}\n`);
     return missingProgram;
   }
   if (options.kind === 'components') {
@@ -154,8 +153,8 @@ async function main(options: BenchOptions): Promise<number> {
     });
   }
   try {
-    if (options.kind === 'files' || options.kind === 'trace' || options.kind === 'slowest') {
-      const look = { files: listFiles, trace: showTrace, slowest: explainSlowest }[options.kind];
+    if (options.kind === 'trace' || options.kind === 'slowest') {
+      const look = { trace: showTrace, slowest: explainSlowest }[options.kind];
       stdout.write(await look(put, folder, options.rounds * options.seconds));
       return 0;
     }

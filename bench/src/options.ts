@@ -5,7 +5,7 @@ import type { Row } from './row.js';
 import { rows } from './rows.js';
 
 export type BenchOptions = {
-  readonly kind: 'rows' | 'components' | 'slowest' | 'trace' | 'files';
+  readonly kind: 'rows' | 'components' | 'slowest' | 'trace';
   readonly rows: readonly Row[];
   readonly rounds: number;
   readonly seconds: number;
@@ -21,26 +21,29 @@ export type BenchOptions = {
 
 export const usage = `npm run bench -- [ROW...] [options]
 
-Measures three members of Corral's store beside three of the newest etcd on PATH, in turn, and prints medians
-and ratios. Rows of the v2 API need an etcd up to 3.5. Without ROW, all that take less than a minute:
-${rows.map(({ id, what, long }) => `  ${id.padEnd(12)} ${what}${long === true ? ' (minutes)' : ''}`).join('\n')}
-  components   the parts of a member alone, without etcd
+Benchmarks three members of Corral's store against three members of the newest etcd on PATH, in alternating rounds,
+and prints medians and ratios. The v2 rows need etcd 3.5 or older. Without ROW, runs all rows that take under a minute.
+${rows.map((row) => `  ${row.id.padEnd(16)} ${row.what}${noteOn(row)}`).join('\n')}
+  components       microbenchmarks of the parts of a member, without etcd
 
-  --all               the long rows, too
-  --rounds N          turns of each side (7)
-  --seconds N         load in one turn (3)
-  --scale S           share of the full size for rows that fill a store or repeat (1)
-  --against COMMIT    beside our own store of that commit, instead of etcd
-  --tolerance PERCENT fail when a request needs so much more CPU time than theirs, twice measured
-  --slowest           for v3-put alone: where the slowest hundredth waits in Corral's members, and why
-  --trace             for v3-put alone: the call stacks of one Put from socket to socket
-  --files             for v3-put alone: all files and functions that run for a Put
-  -o json             one object on stdout instead of a table
-  --write FOLDER      writes results.json, results.md and results.svg there; rows that are not
-                      played stay as they are
+  --all               also run the rows that take minutes
+  --rounds N          number of rounds for each side (7)
+  --seconds N         duration of the load in each round (3)
+  --scale S           fraction of the full size, for rows that fill a store or repeat (1)
+  --against COMMIT    compare with Corral's store at that commit instead of etcd
+  --tolerance PERCENT fail if a request needs this much more CPU time than on the other side, in two measurements
+  --slowest           v3-put only: show where the slowest 1 % of requests wait inside Corral's members
+  --trace             v3-put only: print the call stacks of one Put, from socket to socket
+  -o json             print one JSON object instead of a table
+  --write DIRECTORY   write results.json, results.md and results.svg there; rows that were not run keep their results
 
-Exit codes: 0 measured, 2 usage, 5 a program is missing, 9 slower than --tolerance allows.
+Exit codes: 0 success, 2 usage error, 5 a program is missing, 9 slower than --tolerance allows.
 `;
+
+function noteOn({ long, isHuge }: Row): string {
+  if (isHuge === true) return ' (over 20 GB of memory; not part of --all)';
+  return long === true ? ' (minutes)' : '';
+}
 
 /** Throws an error with a message for people. */
 export function readOptions(words: readonly string[]): BenchOptions | 'help' {
@@ -51,7 +54,6 @@ export function readOptions(words: readonly string[]): BenchOptions | 'help' {
       all: { type: 'boolean', default: false },
       slowest: { type: 'boolean', default: false },
       trace: { type: 'boolean', default: false },
-      files: { type: 'boolean', default: false },
       rounds: { type: 'string', default: '7' },
       seconds: { type: 'string', default: '3' },
       scale: { type: 'string', default: '1' },
@@ -64,14 +66,16 @@ export function readOptions(words: readonly string[]): BenchOptions | 'help' {
   });
   if (values.help) return 'help';
   const { output, tolerance } = values;
-  if (output !== 'table' && output !== 'json') throw new Error(`-o ${output}: it is table or json`);
+  if (output !== 'table' && output !== 'json')
+    throw new Error(`-o ${output}: expected table or json`);
   const parts = positionals.includes('components');
-  if (parts && positionals.length > 1) throw new Error('components: it is measured alone');
-  const looks = (['slowest', 'trace', 'files'] as const).filter((name) => values[name]);
+  if (parts && positionals.length > 1)
+    throw new Error('components: cannot be combined with other rows');
+  const looks = (['slowest', 'trace'] as const).filter((name) => values[name]);
   const [look] = looks;
-  if (looks.length > 1) throw new Error(`--${look} and --${looks[1]}: it is one or the other`);
+  if (looks.length > 1) throw new Error(`--${look} and --${looks[1]}: use only one of them`);
   if (look !== undefined && positionals.join() !== 'v3-put') {
-    throw new Error(`--${look}: it is for the row v3-put alone`);
+    throw new Error(`--${look}: works only with the row v3-put`);
   }
   return {
     kind: look ?? (parts ? 'components' : 'rows'),
@@ -87,28 +91,28 @@ export function readOptions(words: readonly string[]): BenchOptions | 'help' {
 }
 
 function chosen(ids: readonly string[], all: boolean): readonly Row[] {
-  if (ids.length === 0) return rows.filter(({ long }) => all || long !== true);
+  if (ids.length === 0) return rows.filter(({ long, isHuge }) => (all ? isHuge : long) !== true);
   return ids.map((id) => {
     const row = rows.find((one) => one.id === id);
     if (row !== undefined) return row;
     const known = rows.map((one) => one.id).join(' ');
-    throw new Error(`no such row: ${id}. There are: ${known} components`);
+    throw new Error(`no such row: ${id}. Available rows: ${known} components`);
   });
 }
 
 function positive(name: string, text: string): number {
   const number = Number(text);
   if (text.trim() !== '' && Number.isFinite(number) && number > 0) return number;
-  throw new Error(`${name} ${text}: it is a number above 0`);
+  throw new Error(`${name} ${text}: expected a number above 0`);
 }
 
 function whole(name: string, text: string): number {
   const number = positive(name, text);
   if (Number.isInteger(number)) return number;
-  throw new Error(`${name} ${text}: it is a whole number`);
+  throw new Error(`${name} ${text}: expected a whole number`);
 }
 
 /** What was wrong with the words, and where to read on. */
 export function usageError(error: unknown): string {
-  return `${argumentsMessage(error)}\nnpm run bench -- --help tells more\n`;
+  return `${argumentsMessage(error)}\nSee npm run bench -- --help\n`;
 }

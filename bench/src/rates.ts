@@ -38,7 +38,7 @@ export async function measureRates(
     figure(results, 'requests', '/s', rateOf, rate),
     figure(results, 'p50', 'ms', ({ p50Ms }) => p50Ms),
     figure(results, 'p99', 'ms', ({ p99Ms }) => p99Ms, p99),
-    figure(results, 'CPU', 'µs a request', ({ cpuMicros }) => cpuMicros),
+    figure(results, 'CPU', 'µs/request', ({ cpuMicros }) => cpuMicros),
   ];
   // It is a goal beside etcd. Two versions of ours are compared by their CPU time.
   if (onOneCore === undefined || trios[1].side.version === undefined) return figures;

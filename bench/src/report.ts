@@ -35,7 +35,7 @@ type Line = {
 
 const barWidth = 300;
 const lineHeight = 22;
-const labelWidth = 380;
+const labelWidth = 560;
 /** Ratios beyond this share the end of the picture. */
 const ratioMax = 8;
 
@@ -82,20 +82,20 @@ function namesIn(results: readonly Result[], [ours, theirs]: Pair<string>): Pair
 
 export function renderMarkdown(results: readonly Result[], about: About, picture: string): string {
   const { sides, commit, date, host, load } = about;
-  const heads = ['', '', ...sides, 'ratio', 'goal', ''];
+  const heads = ['', '', ...namesIn(results, sides), 'ratio', 'goal', ''];
   const table = [
     heads,
     ['---', '---', '---:', '---:', '---:', '---', '---'],
     ...results.flatMap(linesOf).map(cellsOf),
   ];
-  return `# ${sides[0]} beside ${sides[1]}
+  return `# ${namesIn(results, sides).join(' compared with ')}
 
-${date}, commit ${commit}. ${host}, load average ${load.toFixed(1)} at the beginning. Medians of rounds, in which
-both sides had their turn; the ratio is the median of the rounds' ratios. Members had run for a while before they were
-measured.
+${date}, commit ${commit}. ${host}, load average ${load.toFixed(1)} at the start.
 
-${versions(results)}
-${roundsPlayed(results)}
+Each round measures both sides, one after the other, after a warm-up. Values are medians over the rounds. The ratio is
+the median of the per-round ratios, so it can differ from the quotient of the two values.
+
+${versions(results)}${roundsPlayed(results)}
 ${earlierRuns(results)}
 ![ratios](${picture})
 
@@ -171,22 +171,23 @@ export function renderPicture(results: readonly Result[], sides: Pair<string>): 
   const equal = labelWidth + scale;
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${labelWidth + barWidth + 60}" height="${height}" font-family="sans-serif" font-size="12">
   <rect width="100%" height="100%" fill="#fff"/>
-  <text x="${labelWidth}" y="15">times better than ${escaped(sides[1])}; dark: the goal is met</text>
+  <text x="${labelWidth}" y="15">times better than ${escaped(namesIn(results, sides)[1])}; green: goal met</text>
 ${rows.join('\n')}
   <line x1="${equal}" y1="${lineHeight}" x2="${equal}" y2="${height - lineHeight / 2}" stroke="#333" stroke-dasharray="3 3"/>
 </svg>
 `;
 }
 
-/** Rows of the v2 API may have an older one beside them. */
+/** Only where they differ: the v2 rows may need an older etcd. */
 function versions(results: readonly Result[]): string {
   const all = [...new Set(results.map(({ etcd }) => etcd))].filter((one) => one !== undefined);
+  if (all.length === 1) return '';
   return all
     .map((version) => {
       const of = results.filter(({ etcd }) => etcd === version).map(({ id }) => id);
-      return `- beside etcd ${version}: ${of.join(', ')}`;
+      return `- compared with etcd ${version}: ${of.join(', ')}\n`;
     })
-    .join('\n');
+    .join('');
 }
 
 /** Runs differ in that. */

@@ -41,6 +41,8 @@ export type Row = {
   readonly what: string;
   /** It takes minutes: played when it is named, or with --all. */
   readonly long?: boolean;
+  /** Real etcd needs more memory for it than most machines have, so it runs only when it is named. */
+  readonly isHuge?: boolean;
   /** All that it asks for; default v2, which the newest etcds lack. */
   readonly api?: Api;
   /** It asks the members that rows share. Others have the machine to themselves. */

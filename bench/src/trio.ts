@@ -179,7 +179,7 @@ export class Trio implements AsyncDisposable {
       const onExit = (code: number | null, signal: string | null): void => {
         const command = child?.spawnargs.map(shellWord).join(' ') ?? '';
         const what = `${name} of ${this.side.name} ended with ${code ?? signal} before it served`;
-        lost.abort(new Error(`${what}. It tells why when run by hand: ${command}`));
+        lost.abort(new Error(`${what}. To see why, run it yourself: ${command}`));
       };
       child?.once('exit', onExit);
       return () => child?.off('exit', onExit);

@@ -13,7 +13,7 @@ const warm = new WeakSet<Trio>();
 export async function warmTrios(context: Context): Promise<Pair<Trio>> {
   const trios = await context.shared('v2');
   const cold = trios.filter((trio) => !warm.has(trio));
-  if (cold.length > 0) context.say(`keys, then ${warmUpSeconds} s of writes that do not count`);
+  if (cold.length > 0) context.say(`warming up: loading keys, then ${warmUpSeconds} s of writes`);
   // Both at once: that takes half the time, and is practice enough.
   await Promise.all(
     cold.map(async (trio) => {

@@ -8,13 +8,13 @@ const resultOf = (id: string, ours: number, theirs: number): Result => ({
   what: id.toUpperCase(),
   figures: [
     { what: 'requests', unit: '/s', values: [[1], [9]] },
-    { what: 'CPU', unit: 'µs a request', values: [[ours], [theirs]] },
+    { what: 'CPU', unit: 'µs/request', values: [[ours], [theirs]] },
   ],
 });
 
 it('only CPU time is compared, and only beyond the tolerance', () => {
   const results = [resultOf('get', 55, 50), resultOf('put', 65, 50), resultOf('watch', 40, 50)];
 
-  expect(dearer(results, 0.2).map(describeCost)).toEqual(['PUT: 30 % more CPU time a request']);
+  expect(dearer(results, 0.2).map(describeCost)).toEqual(['PUT: 30 % more CPU time per request']);
   expect(dearer(results, 0.05)).toHaveLength(2);
 });

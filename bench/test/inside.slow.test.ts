@@ -39,23 +39,11 @@ it('--trace leads from socket to socket, through the files of the page of one wr
 }, 120_000);
 
 it.runIf(hasLoad)(
-  '--files lists what runs for each Put, and not what runs at the start or for a tick',
-  () => {
-    const text = bench('--files');
-
-    expect(text).toMatch(/^kv-raft\/src\/api\/v3\/calls\/kv-calls\.ts: put$/m);
-    expect(text).toMatch(/^mvcc\/src\/mvcc-store\.ts: .*\bput\b/m);
-    expect(text).not.toMatch(/call-table\.ts|onTick/);
-  },
-  120_000,
-);
-
-it.runIf(hasLoad)(
   '--slowest follows calls through the disk to their answers',
   () => {
     const text = bench('--slowest', '--rounds', '1', '--seconds', '2');
 
-    expect(text).toMatch(/^[1-9][\d,.]* calls a second were followed/);
+    expect(text).toMatch(/^[1-9][\d,.]* calls per second traced/);
     expect(text).toMatch(/^disk: its write +(?!0\.00)\d/m);
   },
   120_000,

@@ -12,24 +12,25 @@ it('plays what is short, or all, or what is named', () => {
   expect(idsOf()).toContain('put-64');
   expect(idsOf()).not.toContain('growth');
   expect(idsOf('--all')).toContain('growth');
+  expect(idsOf('--all')).not.toContain('v3-larger-lists');
   expect(idsOf('growth', 'get')).toEqual(['growth', 'get']);
 });
 
 it.each([
-  [['put'], 'no such row: put. There are: put-1 '],
-  [['components', 'get'], 'components: it is measured alone'],
-  [['get', '--slowest'], '--slowest: it is for the row v3-put alone'],
-  [['v3-put', '--slowest', '--files'], '--slowest and --files: it is one or the other'],
-  [['--rounds', '1.5'], '--rounds 1.5: it is a whole number'],
-  [['--seconds', '0'], '--seconds 0: it is a number above 0'],
-  [['--tolerance', 'ten'], '--tolerance ten: it is a number above 0'],
-  [['-o', 'yaml'], '-o yaml: it is table or json'],
+  [['put'], 'no such row: put. Available rows: put-1 '],
+  [['components', 'get'], 'components: cannot be combined with other rows'],
+  [['get', '--slowest'], '--slowest: works only with the row v3-put'],
+  [['v3-put', '--slowest', '--trace'], '--slowest and --trace: use only one of them'],
+  [['--rounds', '1.5'], '--rounds 1.5: expected a whole number'],
+  [['--seconds', '0'], '--seconds 0: expected a number above 0'],
+  [['--tolerance', 'ten'], '--tolerance ten: expected a number above 0'],
+  [['-o', 'yaml'], '-o yaml: expected table or json'],
 ])('%j is refused with a reason', (words, message) => {
   expect(() => readOptions(words)).toThrow(message);
 });
 
 it('says where to read on', () => {
-  expect(usageError(new Error('no'))).toBe('no\nnpm run bench -- --help tells more\n');
+  expect(usageError(new Error('no'))).toBe('no\nSee npm run bench -- --help\n');
 });
 
 it('needs an etcd with the v2 API for no row of v3 but those that list by v2, too', () => {

@@ -27,10 +27,10 @@ it('shares are of the time at work, within the span that is looked at', () => {
 
   expect(shares.map(({ what, values: [[share]] }) => [what, share])).toEqual([
     ['idle', 50],
-    ['at work: in the system', 40],
+    ['of busy time: system calls', 40],
     ['garbage collector', 10],
     ["Node's code", 10],
-    ['our code', 40],
-    ['its largest function', 25],
+    ["Corral's code", 40],
+    ["Corral's most expensive function", 25],
   ]);
 });

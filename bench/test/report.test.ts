@@ -28,7 +28,7 @@ const results: readonly Result[] = [
         goal: { ratioLeast: 2 },
       },
       { what: 'p99', unit: 'ms', values: [[12.34], [10]], goal: { ratioMost: 1 } },
-      { what: 'CPU', unit: 'µs a request', values: [[50], [90]] },
+      { what: 'CPU', unit: 'µs/request', values: [[50], [90]] },
     ],
   },
   {
@@ -51,7 +51,7 @@ it('a table tells medians, ratios, and whether goals are met', () => {
     'corral | etcd | ratio | goal',
     'PUT | requests | 20,000 /s | 10,000 | 2.10 | >= 2x | met',
     'p99 | 12.3 ms | 10.0 | 1.23 | <= 1x | missed',
-    'CPU | 50.0 µs a request | 90.0 | 0.56',
+    'CPU | 50.0 µs/request | 90.0 | 0.56',
     'start | time | 149 ms | <= 150 ms | met',
     '',
   ]);
@@ -65,8 +65,10 @@ it('names the etcd on the other side, which is not the same for rows of each API
   expect(renderTable(one, ['corral', 'etcd'])).toContain('corral  etcd 3.5.30  ratio');
   expect(renderTable(two, ['corral', 'etcd'])).toMatch(/corral +etcd +ratio/);
   expect(renderMarkdown(two, about, 'results.svg')).toContain(
-    '- beside etcd 3.5.30: put\n- beside etcd 3.6.14: start\n',
+    '- compared with etcd 3.5.30: put\n- compared with etcd 3.6.14: start\n',
   );
+  expect(renderMarkdown(one, about, 'results.svg')).toContain('| corral | etcd 3.5.30 | ratio |');
+  expect(renderPicture(one, about.sides)).toContain('times better than etcd 3.5.30');
 });
 
 it('a figure without a goal is neither met nor missed', () => {

@@ -29,7 +29,6 @@ it('has a line for each file of a chain, and repeats nothing that it has shown',
     '  Link.send in packages/link.ts',
     'at the follower:',
     ' fs.write, as above',
-    'These calls are in 3 files.',
     '',
   ]);
 });

@@ -58,14 +58,14 @@ it('follows a request over the member whose write made the majority, and blames 
     'queue: until it goes to the leader: 1 event loop',
     'network: to the leader: 2 no core, 1 event loop',
     'queue: until the leader appends it: 1 disk',
-    'network: to who makes the majority: 2 event loop',
-    'queue: behind its write before: 3 disk',
+    'network: to the last member of the quorum: 2 event loop',
+    'queue: until its previous write ends: 3 disk',
     'disk: its write: 9 disk',
     'network: back to the leader: 1 event loop',
-    'network: the commit to who was asked: 1 event loop',
+    'network: the commit to the serving member: 1 event loop',
     'apply: 1 event loop',
-    'answer: until it is written: 1 event loop',
-    'answer: until the client has it: 2 client',
+    'response: until it is written: 1 event loop',
+    'response: until the client has it: 2 client',
   ]);
 });
 

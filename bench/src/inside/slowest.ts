@@ -18,10 +18,10 @@ export async function explainSlowest(call: Call, folder: string, seconds: number
   const p99 = quantile(times, 0.99);
   const every = Math.ceil(ways.length / sampleMax);
   return [
-    `${rounded(ways.length / seconds)} calls a second were followed; ` +
+    `${rounded(ways.length / seconds)} calls per second traced; ` +
       `p50 ${rounded(median(times))} ms, p99 ${rounded(p99)} ms`,
     tableOf(
-      'The slowest hundredth',
+      'Slowest 1 %',
       ways.filter(({ ms }) => ms >= p99),
     ),
     tableOf(
@@ -67,7 +67,7 @@ function tableOf(title: string, ways: readonly Way[]): string {
         steps.filter((step) => step.name === name),
       ),
     ),
-    lineOf('the whole way', steps),
+    lineOf('total', steps),
     line(
       '',
       meansOf(steps).map((ms) => `${Math.round((100 * ms) / all)} %`),

@@ -104,8 +104,7 @@ export function drawTrace(chains: readonly Chain[]): string {
     lines.push(...(isKnown ? [` ${chain.steps.at(-1)?.name}, as above`] : all.slice(parted)));
     before = isKnown ? [] : all;
   }
-  const files = new Set(chains.flatMap(({ steps }) => steps.flatMap(({ file }) => file ?? [])));
-  return [...lines, `These calls are in ${files.size} files.\n`].join('\n');
+  return `${lines.join('\n')}\n`;
 }
 
 function linesOf(steps: readonly Step[]): string[] {

@@ -44,14 +44,14 @@ export function waysOf(seen: readonly Float64Array[], timed: readonly (readonly 
         ['queue: until the leader appends it', entry.at, leader, 'disk'],
         ...toMajority(members, leader, entry.third),
         [
-          'network: the commit to who was asked',
+          'network: the commit to the serving member',
           reached(asked.committed, entry.third),
           asked,
           'event loop',
         ],
         ['apply', appliedAt, asked, 'event loop'],
-        ['answer: until it is written', after(asked.answered, appliedAt), asked, 'event loop'],
-        ['answer: until the client has it', call.doneAt, undefined, 'client'],
+        ['response: until it is written', after(asked.answered, appliedAt), asked, 'event loop'],
+        ['response: until the client has it', call.doneAt, undefined, 'client'],
       ];
       return [{ ms: call.doneAt - call.sentAt, steps: () => stepsOf(call, stages()) }];
     });
@@ -69,8 +69,13 @@ function toMajority(members: readonly Member[], leader: Member, index: number): 
   const sorted = members.toSorted((a, b) => savedAt(a) - savedAt(b));
   const last = sorted[Math.floor(members.length / 2)] ?? leader;
   return [
-    ['network: to who makes the majority', reached(last.received, index), last, 'event loop'],
-    ['queue: behind its write before', reached(last.saving, index), last, 'disk'],
+    [
+      'network: to the last member of the quorum',
+      reached(last.received, index),
+      last,
+      'event loop',
+    ],
+    ['queue: until its previous write ends', reached(last.saving, index), last, 'disk'],
     ['disk: its write', savedAt(last), last, 'disk'],
     ['network: back to the leader', reached(leader.committed, index), leader, 'event loop'],
   ];

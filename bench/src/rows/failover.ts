@@ -39,13 +39,13 @@ type Kind = {
 export const failoverRows: readonly Row[] = [
   {
     id: 'failover-3',
-    what: "kill -9 of the leader of 3, next write of a follower's client",
+    what: 'kill -9 of the leader of 3 until the next write, --failover quick',
     long: true,
     play: (context) => play(context, { members: 3, isBusy: false, p50: { most: 30 } }),
   },
   {
     id: 'failover-etcd',
-    what: 'the same without --failover quick',
+    what: 'kill -9 of the leader of 3 until the next write, default failover',
     long: true,
     play: (context) => {
       const p50 = { ratioMost: 1.5 };
@@ -54,7 +54,7 @@ export const failoverRows: readonly Row[] = [
   },
   {
     id: 'v3-failover',
-    what: "v3: kill -9 of the leader of 3, next write of a follower's client",
+    what: 'v3: kill -9 of the leader of 3 until the next write, --failover quick',
     api: 'v3',
     long: true,
     play: (context) => {
@@ -63,13 +63,13 @@ export const failoverRows: readonly Row[] = [
   },
   {
     id: 'failover-5',
-    what: "kill -9 of the leader of 5, next write of a follower's client",
+    what: 'kill -9 of the leader of 5 until the next write, --failover quick',
     long: true,
     play: (context) => play(context, { members: 5, isBusy: false, p50: { most: 30 } }),
   },
   {
     id: 'failover-busy',
-    what: 'the same with 3 busy members that hold 200 MiB',
+    what: 'kill -9 of a busy leader of 3 with 200 MiB of data, --failover quick',
     long: true,
     play: (context) => play(context, { members: 3, isBusy: true, p50: { most: 60 } }),
   },
@@ -86,7 +86,11 @@ async function play(context: Context, kind: Kind): Promise<readonly Figure[]> {
     { what: `p50 of ${runs}`, unit: 'ms', values: at(0.5), goal: kind.p50 },
     { what: 'p99', unit: 'ms', values: at(0.99), goal: kind.isBusy ? undefined : p99 },
     // Before that its connections stay open, and nobody can know.
-    { what: 'p50 until its process is gone', unit: 'ms', values: at(0.5, ({ goneMs }) => goneMs) },
+    {
+      what: 'p50 until the process has exited',
+      unit: 'ms',
+      values: at(0.5, ({ goneMs }) => goneMs),
+    },
   ];
 }
 

@@ -33,11 +33,11 @@ export const growthRows: readonly Row[] = [
   },
   {
     id: 'snapshot',
-    what: 'a snapshot of 500,000 keys by one member alone',
+    what: 'snapshot of 500,000 keys on a single member',
     long: true,
     play: async (context) => {
       const results = [await waits(context, 0), await waits(context, 1)] as const;
-      return [figure(results, 'longest wait for an answer', 'ms', (ms) => ms, { most: 30 })];
+      return [figure(results, 'slowest response during it', 'ms', (ms) => ms, { most: 30 })];
     },
   },
 ];
@@ -48,10 +48,10 @@ async function play(context: Context): Promise<readonly Figure[]> {
   const results = [[ours], [theirs]] as const;
   return [
     figure(results, 'requests', '/s', ({ perSecond }) => perSecond, { ratioLeast: 3 }),
-    figure(results, 'last fifth to first', '', ({ flatness }) => flatness),
+    figure(results, 'throughput of the last fifth over the first', '', ({ flatness }) => flatness),
     figure(results, 'p99', 'ms', ({ p99Ms }) => p99Ms),
     figure(results, 'memory of a member', 'MiB', ({ rssMib }) => rssMib, { ratioMost: 0.5 }),
-    figure(results, 'restart to the first write', 'ms', ({ restartMs }) => restartMs, {
+    figure(results, 'restart, until the first write', 'ms', ({ restartMs }) => restartMs, {
       ratioMost: 1,
     }),
   ];

@@ -38,7 +38,7 @@ export const kubernetesRows: readonly Row[] = [
 async function play({ sides, folder, rounds, scale, say }: Context): Promise<readonly Figure[]> {
   const programs = findApiServer();
   if (programs === undefined) {
-    say('left out: there is no kube-apiserver in KUBEBUILDER_ASSETS or on PATH');
+    say('skipped: no kube-apiserver in KUBEBUILDER_ASSETS or on PATH');
     return [];
   }
   const planeOn = (name: string, etcdServers: readonly string[]): Promise<ControlPlane> =>
@@ -101,16 +101,21 @@ async function play({ sides, folder, rounds, scale, say }: Context): Promise<rea
     return (100 * ofDoorsAlone) / (cpu.apiServer + cpu.members + cpu.keeper);
   });
   const rateOf = ({ rate }: Turn): number => rate;
-  const unit = 'µs an object';
+  const unit = 'µs/object';
   return [
-    figure([ofOwn, ofTheirs], "by the nodes' own addresses", '/s', rateOf, { ratioLeast: 1.3 }),
-    figure([ofDoors, ofTheirs], 'through the doors', '/s', rateOf),
-    { what: 'doors cost', unit: '%', values: [costs, []], goal: { most: 5 } },
-    { what: 'doors cost, of all CPU time', unit: '%', values: [cpuCosts, []], goal: { most: 5 } },
+    figure([ofOwn, ofTheirs], 'direct to the nodes', '/s', rateOf, { ratioLeast: 1.3 }),
+    figure([ofDoors, ofTheirs], 'through the client proxies', '/s', rateOf),
+    { what: 'throughput lost to the proxies', unit: '%', values: [costs, []], goal: { most: 5 } },
+    {
+      what: "proxies' share of all CPU time",
+      unit: '%',
+      values: [cpuCosts, []],
+      goal: { most: 5 },
+    },
     figure([ofOwn, ofTheirs], 'CPU of the API server', unit, ({ cpu }) => cpu.apiServer),
     figure([ofOwn, ofTheirs], 'CPU of the members', unit, ({ cpu }) => cpu.members),
-    figure([ofOwn, []], 'CPU of the keeper', unit, ({ cpu }) => cpu.keeper),
-    figure([ofDoors, []], 'CPU of the keeper, with doors', unit, ({ cpu }) => cpu.keeper),
+    figure([ofOwn, []], 'CPU of the cluster daemon', unit, ({ cpu }) => cpu.keeper),
+    figure([ofDoors, []], 'CPU of the cluster daemon, with proxies', unit, ({ cpu }) => cpu.keeper),
   ];
 }
 

@@ -25,6 +25,7 @@ export const largeRows: readonly Row[] = [
     id: 'v3-larger-lists',
     what: 'v3: lists of 500,000 objects of 2 KiB',
     long: true,
+    isHuge: true,
     play: (context) => playLists(context, 500_000, 1),
   },
   {

@@ -17,7 +17,7 @@ export const memoryRows: readonly Row[] = [
   { id: 'memory', what: 'memory after 100,000 writes', play: afterWrites },
   {
     id: 'heap',
-    what: 'heap of the store alone, for one of a million keys',
+    what: 'heap of the v2 key tree, per key, with a million keys',
     play: ({ scale }) => {
       const bytes = heapPerKey(1_000_000 * scale);
       const goal = { most: 350 };
@@ -28,7 +28,7 @@ export const memoryRows: readonly Row[] = [
   },
   {
     id: 'restart',
-    what: 'restart with a million keys and up to 100,000 entries to the first write',
+    what: 'restart with a million keys and up to 100,000 log entries, until the first write',
     long: true,
     play: restart,
   },
@@ -43,7 +43,7 @@ async function afterWrites(context: Context): Promise<readonly Figure[]> {
     return trio.rssBytes() / 2 ** 20;
   };
   const results = [[await of(0)], [await of(1)]] as const;
-  return [figure(results, 'of a member', 'MiB', (mib) => mib, { ratioMost: 2 })];
+  return [figure(results, 'per member', 'MiB', (mib) => mib, { ratioMost: 2 })];
 }
 
 function heapPerKey(keys: number): number {
@@ -99,7 +99,7 @@ async function restartV3({ folder, scale, sides, say }: Context): Promise<readon
   return [
     figure(results, 'v3: time', 'ms', ({ ms }) => ms, { most: 5_000 }),
     figure(results, 'memory before', 'MiB', ({ loaded }) => loaded, { ratioMost: 1 }),
-    figure(results, 'memory behind', 'MiB', ({ again }) => again, { ratioMost: 1 }),
+    figure(results, 'memory after', 'MiB', ({ again }) => again, { ratioMost: 1 }),
   ];
 }
 

@@ -32,12 +32,12 @@ const lookedAt = { fromEndMs: 7_000, toEndMs: 1_000 };
 export const profileRows: readonly Row[] = [
   {
     id: 'profile',
-    what: "a leader's own thread, PUT, 64 connections",
+    what: "leader's main thread: PUT, 64 connections",
     play: (context) => play(context, 'v2', ({ members }) => putFrom(context, members, 64)),
   },
   {
     id: 'put-1-profile',
-    what: "a leader's own thread, PUT to it, 1 connection",
+    what: "leader's main thread: PUT to the leader, 1 connection",
     play: (context) =>
       play(context, 'v2', async (trio) => putFrom(context, [await trio.leader()], 1)),
   },
@@ -47,7 +47,7 @@ export const profileRows: readonly Row[] = [
   {
     id: 'v3-list-profile',
     api: 'v3',
-    what: "v3: a leader's own thread, lists of 50,000 objects of 2 KiB",
+    what: "v3: leader's main thread: lists of 50,000 objects of 2 KiB",
     long: true,
     play: (context) => play(context, 'v3', (trio) => listAgain(context, trio)),
   },
@@ -63,7 +63,7 @@ function profileOf(id: string, what: string, call: Call): Row {
   return {
     id,
     api: 'v3',
-    what: `v3: a leader's own thread, ${what}, ${callers} callers`,
+    what: `v3: leader's main thread: ${what}, ${callers} callers`,
     play: (context) => play(context, 'v3', (trio) => ask(context, trio)),
   };
 }
@@ -121,7 +121,8 @@ export function sharesOf({ nodes, samples, timeDeltas }: CpuProfile, span = look
     if (toEndMs > span.fromEndMs || toEndMs < span.toEndMs || frame === undefined) continue;
     const kind = kindOf(frame);
     add(times, kind, delta);
-    if (kind === 'our code') add(functions, `${frame.functionName}:${frame.lineNumber}`, delta);
+    if (kind === "Corral's code")
+      add(functions, `${frame.functionName}:${frame.lineNumber}`, delta);
   }
   const all = [...times.values()].reduce((sum, time) => sum + time, 0);
   const idle = times.get('idle') ?? 0;
@@ -130,11 +131,11 @@ export function sharesOf({ nodes, samples, timeDeltas }: CpuProfile, span = look
   };
   return [
     share('idle', idle, all),
-    share('at work: in the system'),
+    share('of busy time: system calls'),
     share('garbage collector'),
     share("Node's code"),
-    share('our code'),
-    share('its largest function', Math.max(0, ...functions.values())),
+    share("Corral's code"),
+    share("Corral's most expensive function", Math.max(0, ...functions.values())),
   ];
 }
 
@@ -143,5 +144,5 @@ function kindOf({ functionName, url }: CpuProfile['nodes'][number]['callFrame'])
   if (functionName === '(garbage collector)') return 'garbage collector';
   if (url.startsWith('node:')) return "Node's code";
   // Functions without a file are calls out of JavaScript: nearly all write to sockets.
-  return url === '' ? 'at work: in the system' : 'our code';
+  return url === '' ? 'of busy time: system calls' : "Corral's code";
 }

@@ -48,7 +48,7 @@ async function play(context: Context, writes: number): Promise<readonly Figure[]
     return [
       figure(results, 'requests', '/s', ({ perSecond }) => perSecond, { ratioLeast: 1.5 }),
       figure(results, 'p99', 'ms', ({ p99Ms }) => p99Ms),
-      figure(results, 'CPU of the proxy', 'µs a request', ({ cpuMicros }) => cpuMicros),
+      figure(results, 'CPU of the proxy', 'µs/request', ({ cpuMicros }) => cpuMicros),
     ];
   } finally {
     for (const proxy of proxies) await end(proxy);

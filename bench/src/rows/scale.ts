@@ -64,7 +64,7 @@ async function play(members: number, context: Context): Promise<readonly Figure[
   return [
     figure(results, 'PUT, 64 connections', '/s', ({ puts }) => puts.perSecond),
     figure(results, 'GET, 64 connections', '/s', ({ gets }) => gets.perSecond),
-    figure(results, 'last of 5,000 waiting clients', 'ms', ({ heardMs }) => heardMs),
+    figure(results, 'one write to 5,000 watchers, last response', 'ms', ({ heardMs }) => heardMs),
     figure(results, 'PUT through 10 proxies', '/s', ({ through }) => through.perSecond),
   ];
 }

@@ -12,7 +12,7 @@ const startMs = 30_000;
 export const startRows: readonly Row[] = [
   {
     id: 'start',
-    what: 'start of one member to a client served',
+    what: 'start of one member, until the first response',
     play: async (context) => {
       const results = await turns(context, (side, round) => begin(context, side, round, 1));
       // What no change of ours makes shorter.
@@ -25,7 +25,7 @@ export const startRows: readonly Row[] = [
   },
   {
     id: 'boot',
-    what: 'start of three members to the first write',
+    what: 'start of three members, until the first write',
     play: async (context) => {
       const results = await turns(context, (side, round) => begin(context, side, round, 3));
       return [figure(results, 'time', 'ms', (ms) => ms, { ratioMost: 0.5 })];

@@ -54,13 +54,13 @@ const v3: Kind = {
 export const watchRows: readonly Row[] = [
   {
     id: 'watch',
-    what: 'one write that 5,000 clients wait for, last answer',
+    what: 'one write to 5,000 watchers, last response',
     isWarm: true,
     play: (context) => play(v2Watch, context),
   },
   {
     id: 'v3-watch',
-    what: 'v3: one write that 1,000 clients watch, last event',
+    what: 'v3: one write to 1,000 watchers, last event',
     api: 'v3',
     isWarm: true,
     play: (context) => play(v3, context),
@@ -70,7 +70,8 @@ export const watchRows: readonly Row[] = [
 async function play(kind: Kind, context: Context): Promise<readonly Figure[]> {
   const trios = await kind.trios(context);
   const waiting = Math.max(1, Math.min(kind.waiting, filesMax() - filesKept));
-  if (waiting < kind.waiting) context.say(`${waiting} clients: no more files may be open`);
+  if (waiting < kind.waiting)
+    context.say(`${waiting} clients: limited by the number of open files`);
   // Not measured: to wait, and to be told, is new to them.
   for (const trio of trios) {
     for (let answers = 0; answers < warmUpAnswers; answers += waiting) {
@@ -82,7 +83,7 @@ async function play(kind: Kind, context: Context): Promise<readonly Figure[]> {
   });
   return [
     figure(results, 'time', 'ms', ({ tookMs }) => tookMs, { ratioMost: 1 }),
-    figure(results, 'CPU', 'µs a client', ({ cpuMicros }) => cpuMicros),
+    figure(results, 'CPU', 'µs/client', ({ cpuMicros }) => cpuMicros),
     figure(results, 'elections', '', ({ elections }) => elections, { most: 0 }),
   ];
 }
