@@ -15,12 +15,12 @@ Sends the same requests to the newest real etcd on PATH and to Corral, and lists
 Corral's etcd program, and for the cluster of a bare corral up. Exits with 1 when a difference is not in
 e2e/tools/answers/known.txt.
 
-  --server NAME   compares only one of the two: etcd or cluster
-  --only FILE     plays the requests of one file, such as keys.txt
-  --all           lists known differences, too
-  --record        keeps the answers of etcd, with which a test compares where there is none
+  --server NAME   compare only one of the two: etcd or cluster
+  --only FILE     send only the requests of one file, such as keys.txt
+  --all           also list the known differences
+  --record        save etcd's responses, which a test uses on machines without etcd
 
-tools/newer-etcd.sh FOLDER unpacks a newer etcd than the one that is installed.
+tools/newer-etcd.sh DIRECTORY unpacks a newer etcd than the one that is installed.
 `;
 
 async function main(): Promise<number> {
@@ -41,7 +41,7 @@ async function main(): Promise<number> {
   const names = values.server === undefined ? both : [oneOf('--server', values.server, both)];
   const { version, path } = newestEtcd(process.env['PATH']);
   if (!isComparable(version)) {
-    const remedy = 'tools/newer-etcd.sh FOLDER unpacks a newer one below FOLDER/usr/bin';
+    const remedy = 'tools/newer-etcd.sh DIRECTORY unpacks a newer one below FOLDER/usr/bin';
     throw new Error(`etcd ${version} is too old to compare with: ${remedy}`);
   }
   const folder = resolve('e2e/tools/answers');
@@ -77,6 +77,6 @@ function report(played: readonly Played[], compared: string, listsKnown: boolean
 try {
   process.exitCode = await main();
 } catch (error) {
-  process.stderr.write(`${argumentsMessage(error)}\nnpm run answers -- --help tells more\n`);
+  process.stderr.write(`${argumentsMessage(error)}\nSee npm run answers -- --help\n`);
   process.exitCode = 2;
 }

@@ -9,7 +9,7 @@ import { runTrial } from './trial.js';
 
 const usage = `npm run trial:kubernetes -- [options]
 
-Runs the control plane of Kubernetes on a cluster, while its leader is killed, paused and cut off.
+Runs the Kubernetes control plane on a cluster while its leader is killed, paused and partitioned.
 
   --store NAME    corral, or etcd (the newest one on PATH); default corral
   --objects N     creates N objects (2000)
@@ -59,7 +59,7 @@ async function main(): Promise<void> {
 try {
   await main();
 } catch (error) {
-  const [remedy = 'npm run trial:kubernetes -- --help tells more'] =
+  const [remedy = 'See npm run trial:kubernetes -- --help'] =
     error instanceof ClusterError ? error.remedies : [];
   process.stderr.write(`${argumentsMessage(error)}\n${remedy}\n`);
   process.exitCode = 2;

@@ -22,23 +22,23 @@ export type MatrixOptions = {
 
 export const usage = `npm run matrix -- [ROW...] [options]
 
-Breaks clusters in every way of the fault matrix and says what was promised and what was seen.
-ROW is a number (E5), one variant (E5b) or a range (E7-E12); without any, all but the long ones:
+Runs the scenarios of the fault matrix, and prints the expected and the observed behavior of each.
+ROW is a number (E5), one variant (E5b) or a range (E7-E12); the default is all rows except these long ones:
 ${rows
   .filter((row) => row.onlyNamed === true)
   .map((row) => `  ${row.id.padEnd(8)} ${row.fault}`)
   .join('\n')}
 
-  --runtime process|docker   where the nodes live (process)
-  --api v2|v3                by which clients ask (v2); v3 adds locks by lease to every row
-  --store corral|etcd        whose promises are tried (corral); etcd is the program of this machine, and has v3
-  --repeat N                 plays each row N times (1)
-  --seed N                   determines what is random; each repetition counts on from it
-  --minutes M                how long rows that go on for a while do so
-  -o json                    one object on stdout instead of a table
-  --write FOLDER             writes the table there, as Markdown
+  --runtime process|docker   node runtime (process)
+  --api v2|v3                API that the clients use (v2); v3 adds lease-based locks to every row
+  --store corral|etcd        store under test (corral); etcd is the installed binary, which has v3
+  --repeat N                 run each row N times (1)
+  --seed N                   random seed; each repetition increments it
+  --minutes M                duration of the long-running rows
+  -o json                    print one JSON object instead of a table
+  --write DIRECTORY          write the table there, as Markdown
 
-Exit codes: 0 everything held that could be tried, 2 usage, 9 a promise was broken, 130 interrupted.
+Exit codes: 0 every row that could run passed, 2 usage error, 9 a guarantee was violated, 130 interrupted.
 `;
 
 /** Throws an error with a message for people. */
@@ -87,5 +87,5 @@ function readSubject(storeName: string, asked: string | undefined): Subject {
 
 /** What was wrong with the words, and where to read on. */
 export function usageError(error: unknown): string {
-  return `${argumentsMessage(error)}\nnpm run matrix -- --help tells more\n`;
+  return `${argumentsMessage(error)}\nSee npm run matrix -- --help\n`;
 }

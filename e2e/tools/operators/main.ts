@@ -6,11 +6,11 @@ import { operators } from './operators.js';
 
 const usage = `npm run trial:operators -- [NAME...]
 
-Runs \`corral try --kubernetes\` with controllers that have a mistake, and with the same ones mended.
-NAME is one of ${operators.map(({ name }) => name).join(', ')}; without any, all of them.
+Runs \`corral try --kubernetes\` on sample controllers that each have a bug, and on their fixed versions.
+NAME is one of ${operators.map(({ name }) => name).join(', ')}; the default is all of them.
 
-Exit codes: 0 every mistake was found; 1 one was not, a fixed
-controller did not pass, a trial broke off, or kube-apiserver is missing; 2 usage.
+Exit codes: 0 every bug was found; 1 a bug was missed, a fixed controller did not pass, a search aborted, or
+kube-apiserver is missing; 2 usage error.
 `;
 const missing =
   'kube-apiserver is neither in KUBEBUILDER_ASSETS nor on PATH. `setup-envtest use -p env` gets it, ' +

@@ -21,14 +21,15 @@ type Options = {
 
 const usage = `npm run outages -- [options]
 
-Breaks the leader of three members in each way, or lets nobody lead for 5 s, and compares what clients of two stores saw.
+Injects each kind of fault into the leader of three members, or leaves them without a leader for 5 s, and compares what
+the clients of two stores observed.
 
   --stores ONE,OTHER   etcd (the newest one on PATH) or corral; default etcd,corral
   --only KIND,...      ${outageKinds.join(', ')}
-  --rounds N           plays each outage N times (3)
-  --write FILE         writes the table there, as Markdown
+  --rounds N           run each outage N times (3)
+  --write FILE         write the table there, as Markdown
 
-"--stores etcd,etcd" shows how alike a store is to itself.
+"--stores etcd,etcd" shows how much a store's results vary between runs.
 `;
 
 /** Throws an error with a message for people. */
@@ -93,6 +94,6 @@ try {
   if (options === 'help') process.stdout.write(usage);
   else await main(options);
 } catch (error) {
-  process.stderr.write(`${argumentsMessage(error)}\nnpm run outages -- --help tells more\n`);
+  process.stderr.write(`${argumentsMessage(error)}\nSee npm run outages -- --help\n`);
   process.exitCode = 2;
 }

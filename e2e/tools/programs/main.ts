@@ -5,11 +5,11 @@ import { runSeries } from './series.js';
 
 const usage = `npm run trial:programs -- [PROGRAM...]
 
-Runs \`corral try\` with programs that have a mistake, and with the same ones mended.
-PROGRAM is one of ${programs.map(({ name }) => name).join(', ')}; without any, all of them.
+Runs \`corral try\` on sample applications that each have a bug, and on their fixed versions.
+PROGRAM is one of ${programs.map(({ name }) => name).join(', ')}; the default is all of them.
 
 Exit codes: 0 every bug was found by a fault that exposes it, and every fixed program survived; 9 a bug was missed,
-a fixed program did not pass, a trial broke off, or nothing was tried; 2 usage.
+a fixed program did not pass, a search aborted, or no fault was injected; 2 usage error.
 `;
 
 process.exitCode = await runSeries({

@@ -39,7 +39,7 @@ export async function runSeries(series: Series): Promise<number> {
     process.stdout.write(series.usage);
     return 0;
   } catch (error) {
-    const hint = `npm run trial:${series.name} -- --help tells more`;
+    const hint = `See npm run trial:${series.name} -- --help`;
     process.stderr.write(`${argumentsMessage(error)}\n${hint}\n`);
     return 2;
   }

@@ -12,12 +12,12 @@ import type { Published } from './published.js';
 const names = published.map(({ name }) => name);
 const usage = `npm run trial:published -- [--store etcd] [PROGRAM...]
 
-Runs \`corral try\` with published programs and recipes for locks and elections.
-PROGRAM is one of ${names.join(', ')}; without any, all of them.
---store etcd takes the etcd of this machine.
+Runs \`corral try\` on published applications and recipes for locks and elections.
+PROGRAM is one of ${names.join(', ')}; the default is all of them.
+--store etcd uses the installed etcd instead of Corral's store.
 
-Exit codes: 0 what is known to break them did, and those that survive all did so; 2 usage; 9 it was otherwise, or
-a trial broke off.
+Exit codes: 0 every known finding was reproduced, and the other programs survived; 9 a result differed, or a search
+aborted; 2 usage error.
 `;
 const root = join(import.meta.dirname, '../../../..');
 
@@ -94,8 +94,6 @@ try {
   if (choice === 'help') process.stdout.write(usage);
   else process.exitCode = await main(choice);
 } catch (error) {
-  process.stderr.write(
-    `${argumentsMessage(error)}\nnpm run trial:published -- --help tells more\n`,
-  );
+  process.stderr.write(`${argumentsMessage(error)}\nSee npm run trial:published -- --help\n`);
   process.exitCode = 2;
 }

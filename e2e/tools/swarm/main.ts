@@ -127,6 +127,13 @@ function keepReport(folder: string): void {
   process.stderr.write(`the report of the check is in ${name}\n`);
 }
 
+if (process.argv.length > 2) {
+  process.stdout.write(
+    'npm run trial:swarm\n\nDeploys an exported stack to a Swarm of container nodes, and kills machines under it. Takes no arguments.\n',
+  );
+  process.exit(['--help', '-h'].includes(process.argv[2] ?? '') ? 0 : 2);
+}
+
 // Tests remove what a killed run leaves in a folder of this name.
 const folder = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
 const programs = join(import.meta.dirname, '../../../../packages/cli/bin');
