@@ -14,7 +14,7 @@ async function main(environment: NodeJS.ProcessEnv): Promise<void> {
   // As the first process it would ignore them.
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => process.exit(0));
   const { CORRAL_TOKEN: token = randomBytes(16).toString('base64url') } = environment;
-  if (!/^[\w-]+$/.test(token)) throw new Error('CORRAL_TOKEN has letters, digits, - and _ alone');
+  if (!/^[\w-]+$/.test(token)) throw new Error('CORRAL_TOKEN may contain only letters, digits, - and _');
   const { CORRAL_HOST: host = 'localhost', CORRAL_FROM: from } = environment;
   const openDoors = ports.map((port) => ({ host, port }));
   const { cluster } = await Cluster.ensure({

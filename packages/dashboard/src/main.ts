@@ -18,7 +18,7 @@ const idleMs = 60_000;
 async function main([home, name]: readonly string[]): Promise<void> {
   const { [pageTokenVariable]: token, ...environment } = process.env;
   if (home === undefined || name === undefined || token === undefined || !process.connected) {
-    throw new Error('the keeper of a cluster starts this program, with an IPC channel');
+    throw new Error('this program must be started by the cluster daemon, with an IPC channel');
   }
   process.once('disconnect', () => process.exit(0));
   const source = Cluster.attach(home, name);
@@ -29,6 +29,6 @@ async function main([home, name]: readonly string[]): Promise<void> {
 }
 
 main(process.argv.slice(2)).catch((error: unknown) => {
-  process.stderr.write(`the dashboard ends: ${errorMessage(error)}\n`);
+  process.stderr.write(`the dashboard failed: ${errorMessage(error)}\n`);
   process.exit(1);
 });

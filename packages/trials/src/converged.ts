@@ -29,6 +29,6 @@ export async function compareStores(
   const hashes = known.map(({ name, hash }) => `${name} ${hash.slice(0, 8)}`).join(', ');
   return new ClusterError(
     'E_DIVERGED',
-    `members hold different keys at the same index ${index}: ${hashes}`,
+    `members have different data at the same index ${index}: ${hashes}`,
   );
 }

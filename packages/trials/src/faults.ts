@@ -57,12 +57,12 @@ type Description = {
 /** They need a running node, and are methods of its handle. */
 export const nodeFaults: Readonly<Record<NodeFaultKind, Description>> = {
   kill: {
-    help: 'SIGKILL to everything on a node; it stays down until healed',
+    help: 'send SIGKILL to all processes of a node; it stays down until healed',
     past: 'killed',
     button: 'Kill',
   },
-  pause: { help: 'SIGSTOP to everything on a node', past: 'paused', button: 'Pause' },
-  stop: { help: 'end a node in order', past: 'stopped' },
+  pause: { help: 'freeze all processes of a node with SIGSTOP', past: 'paused', button: 'Pause' },
+  stop: { help: 'shut a node down gracefully', past: 'stopped' },
 };
 
 type LinkDescription = Description & {
@@ -76,37 +76,37 @@ type LinkDescription = Description & {
 
 export const linkFaults: Readonly<Record<LinkFaultKind, LinkDescription>> = {
   cut: {
-    help: 'cut all links between two groups: n1,n2 / n3',
+    help: 'cut all links between two groups of nodes, such as n1,n2 / n3',
     past: 'cut',
     button: 'Cut',
     blocks: true,
     measures: [],
   },
   refuse: {
-    help: 'reset the connections of a link and refuse new ones: n1:n3',
+    help: 'reset the connections on a link, such as n1:n3, and refuse new ones',
     past: 'refused',
     button: 'Refuse',
     blocks: true,
     measures: [],
   },
   reset: {
-    help: 'reset the connections of a link, once: n1:n3',
+    help: 'reset the connections on a link, such as n1:n3, once',
     past: 'reset',
     measures: [],
   },
   slow: {
-    help: 'delay or throttle what travels over a link: n1:n3',
+    help: 'add latency to a link, such as n1:n3, or limit its bandwidth',
     past: 'slowed',
     button: 'Slow',
     measures: ['delayMs', 'jitterMs', 'bytesPerSecond'],
   },
   drop: {
-    help: 'lose packets of a link (not with plain processes): n1:n3',
+    help: 'drop packets on a link, such as n1:n3 (container nodes only)',
     past: 'made lossy',
-    button: 'Lose',
+    button: 'Drop',
     measures: ['lossRatio'],
     notOnProcesses:
-      'TCP hides lost packets, and plain processes share one network stack; cut or slow a link instead',
+      'process nodes share one network stack, and TCP hides packet loss from them; cut or slow a link instead',
   },
 };
 
@@ -126,15 +126,15 @@ type Measure = {
 
 /** The fields that tell how much of a fault there is: numbers of 0 or more. */
 export const measures: Readonly<Record<MeasureName, Measure>> = {
-  delayMs: { flag: 'delay', value: 'duration', help: 'every byte takes that much longer' },
-  jitterMs: { flag: 'jitter', value: 'duration', help: 'random part on top of the delay' },
+  delayMs: { flag: 'delay', value: 'duration', help: 'latency to add' },
+  jitterMs: { flag: 'jitter', value: 'duration', help: 'maximum random latency to add on top of --delay' },
   bytesPerSecond: {
     flag: 'rate',
     value: 'rate',
-    help: 'at most this much, for instance 1mbit',
+    help: 'bandwidth limit, such as 1mbit',
     isOptional: true,
   },
-  lossRatio: { flag: 'loss', value: 'percent', help: 'how many of them', usual: '30%', max: 1 },
+  lossRatio: { flag: 'loss', value: 'percent', help: 'percentage of packets to drop', usual: '30%', max: 1 },
 };
 
 /**
@@ -145,19 +145,19 @@ export const wholeFaults = {
   discovery: {
     command: ['kill', 'discovery'],
     where: 'discovery',
-    mark: 'the discovery service is gone',
-    title: 'discovery service gone',
-    story: 'the discovery service was taken away',
+    mark: 'the discovery service is down',
+    title: 'discovery service down',
+    story: 'the discovery service was taken down',
     healed: 'the discovery service is back',
   },
   'no-leader': {
-    help: 'no member leads and no write succeeds, while all run',
+    help: 'keep all members running but without a leader, so that no write succeeds',
     command: ['no-leader'],
     where: 'all central nodes',
     mark: 'no leader',
-    title: 'no leader allowed',
-    story: 'the members were kept from electing a leader',
-    healed: 'the members may elect a leader again',
+    title: 'leader election blocked',
+    story: 'the members were prevented from electing a leader',
+    healed: 'the members can elect a leader again',
   },
 } as const satisfies Record<WholeFaultKind, unknown>;
 
@@ -190,7 +190,7 @@ export function isLinkKind(kind: unknown): kind is LinkFaultKind {
 export function whyNot(spec: FaultSpec, runtime: 'process' | 'docker'): string | undefined {
   const isProcess = runtime === 'process';
   if ('on' in spec) {
-    return `${isProcess ? 'plain processes' : 'containers'} share the ${spec.kind} of this machine`;
+    return `${isProcess ? 'process nodes' : 'container nodes'} share the ${spec.kind} of this machine`;
   }
   return isProcess && 'links' in spec ? linkFaults[spec.kind].notOnProcesses : undefined;
 }

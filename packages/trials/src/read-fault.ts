@@ -47,7 +47,7 @@ function links(fields: Fields): readonly LinkName[] {
 
 function text(fields: Fields, name: string): string {
   const value = fields[name];
-  if (typeof value !== 'string' || value === '') throw refused(name, 'the name of a node', value);
+  if (typeof value !== 'string' || value === '') throw refused(name, 'a node name', value);
   return value;
 }
 
@@ -61,7 +61,7 @@ function amount(fields: Fields, name: keyof typeof measures): number {
 
 function refused(name: string, needed: string, value: unknown): ClusterError {
   const found = value === undefined ? 'nothing' : JSON.stringify(value).slice(0, 100);
-  return new ClusterError('E_CONFIG', `a fault needs ${needed} as "${name}", and has ${found}`);
+  return new ClusterError('E_CONFIG', `invalid fault: "${name}" must be ${needed}, but got ${found}`);
 }
 
 function isFields(value: unknown): value is Fields {

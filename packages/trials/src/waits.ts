@@ -64,7 +64,7 @@ export class Waits<View extends ClusterView> {
   ): Promise<View> {
     const api = storeApis[options.api ?? this.#api()];
     let difference: ClusterError | undefined;
-    const what = 'all members to hold the same';
+    const what = 'all members to converge';
     return this.until(
       what,
       async (status) => {
@@ -102,8 +102,8 @@ export class Waits<View extends ClusterView> {
       );
     } catch (error) {
       if (!(error instanceof PollTimeoutError)) throw error;
-      const state = last === undefined ? 'nobody answered' : describe(last);
-      const message = `waited ${timeoutMs} ms for ${what}; now: ${state}`;
+      const state = last === undefined ? 'no response' : describe(last);
+      const message = `waited ${timeoutMs} ms for ${what}; current state: ${state}`;
       const advice = quickerWay(timeoutMs, this.#couldBeQuicker());
       throw new ClusterError('E_TIMEOUT', `${message}${advice}`, { cause: error });
     }
@@ -129,7 +129,7 @@ function isDeposed({ name, raft, faults }: NodeView, nodes: readonly NodeView[])
 function describe({ state, nodes, alarms = [] }: ClusterView): string {
   const each = nodes.map(({ name, state: life, raft, slowToAnswer, faults }) => {
     const role = raft === null ? life : `${raft.role} term ${raft.term} applied ${raft.applied}`;
-    const slow = slowToAnswer === true ? ', slow to answer' : '';
+    const slow = slowToAnswer === true ? ', slow to respond' : '';
     return `${name} ${role}${slow}${faults.length === 0 ? '' : ` (${faults.join(' ')})`}`;
   });
   return [state, ...new Set(alarms.map(({ alarm }) => `alarm ${alarm}`)), ...each].join(', ');

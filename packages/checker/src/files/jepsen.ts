@@ -46,7 +46,7 @@ export function readJepsen(lines: Iterable<string>): History {
     if (call === undefined || operation === undefined) {
       throw new HistoryFormatError(
         at,
-        `process ${process} was told :${type}, and had asked nothing`,
+        `process ${process} has a completion (:${type}) without an invocation`,
       );
     }
     calls.delete(process);

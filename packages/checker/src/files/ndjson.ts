@@ -125,12 +125,12 @@ export class HistoryReader {
 
   #addCall(at: number, event: Event): void {
     const op = this.#number(event, 'op');
-    if (this.#operations.has(op)) this.#fail(`operation ${op} was called before`);
+    if (this.#operations.has(op)) this.#fail(`operation ${op} is invoked twice`);
     const f = this.#oneOf(event, 'f', Object.keys(valuesOf) as (keyof typeof valuesOf)[]);
     const kind = f === 'put' ? 'set' : f;
     const asked = (event['in'] ?? {}) as Event;
     for (const name of valuesOf[f]) {
-      if (asked[name] === undefined) this.#fail(`"in" of ${f} lacks "${name}"`);
+      if (asked[name] === undefined) this.#fail(`"in" of ${f} is missing "${name}"`);
     }
     this.#operations.set(op, {
       client: this.#number(event, 'client'),
@@ -146,8 +146,8 @@ export class HistoryReader {
   #addEnd(at: number, kind: 'ok' | 'fail' | 'info', event: Event): void {
     const op = this.#number(event, 'op');
     const operation = this.#operations.get(op);
-    if (operation === undefined) this.#fail(`operation ${op} ends, and was never called`);
-    if (operation.returnedAt !== undefined) this.#fail(`operation ${op} had ended before`);
+    if (operation === undefined) this.#fail(`operation ${op} completes but was never invoked`);
+    if (operation.returnedAt !== undefined) this.#fail(`operation ${op} completes twice`);
     this.#operations.set(op, { ...operation, returnedAt: at, outcome: this.#outcome(kind, event) });
   }
 
@@ -178,7 +178,7 @@ export class HistoryReader {
 
   #addWatcher(event: Event): void {
     const name = this.#string(event, 'name');
-    if (this.#watchers.has(name)) this.#fail(`watcher ${name} was there before`);
+    if (this.#watchers.has(name)) this.#fail(`watcher ${name} is declared twice`);
     const { cleared } = event;
     this.#watchers.set(name, {
       name,
@@ -193,7 +193,7 @@ export class HistoryReader {
 
   #addChange(event: Event): void {
     const name = this.#string(event, 'watcher');
-    const watcher = this.#watchers.get(name) ?? this.#fail(`nobody knows watcher ${name}`);
+    const watcher = this.#watchers.get(name) ?? this.#fail(`unknown watcher ${name}`);
     const value = event['value'] === undefined ? undefined : this.#string(event, 'value');
     const [index, key] = [this.#number(event, 'index'), this.#string(event, 'key')];
     watcher.changes.push({ index, key, value });
@@ -206,7 +206,7 @@ export class HistoryReader {
     } catch {
       // told below
     }
-    return this.#fail(`this is not a JSON object: ${text.slice(0, 60)}`);
+    return this.#fail(`not a JSON object: ${text.slice(0, 60)}`);
   }
 
   #number(event: Event, name: string): number {
@@ -217,7 +217,7 @@ export class HistoryReader {
 
   #string(event: Event, name: string): string {
     const value = event[name];
-    if (typeof value !== 'string') this.#fail(`"${name}" must be a text`);
+    if (typeof value !== 'string') this.#fail(`"${name}" must be a string`);
     return value;
   }
 

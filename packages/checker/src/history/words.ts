@@ -1,7 +1,7 @@
 // Operations and versions in words, for reasons and pictures.
 import type { Action, Operation, Outcome, Previous, Version } from './history.js';
 
-/** `client 3 set "b" and was told index 9` */
+/** `client 3 set "b" and got index 9` */
 export function describe(operation: Operation): string {
   return `client ${operation.client} ${describeAction(operation)} and ${describeOutcome(operation)}`;
 }
@@ -29,23 +29,23 @@ export function describeAction({ action }: Operation): string {
   }
 }
 
-/** What the client heard: `was told "b" (index 9)`. */
+/** What the client heard: `got "b" (index 9)`. */
 export function describeOutcome(operation: Operation): string {
   const { action, outcome } = operation;
   switch (outcome.kind) {
     case 'ok': {
-      if (action.kind === 'get') return `was told ${describeVersion(outcome.node)}`;
+      if (action.kind === 'get') return `got ${describeVersion(outcome.node)}`;
       const index = madeIndex(operation);
-      return index === 0 ? 'succeeded' : `was told index ${index}`;
+      return index === 0 ? 'succeeded' : `got index ${index}`;
     }
     case 'refused': {
       const at = outcome.index === undefined ? '' : ` at index ${outcome.index}`;
       return `was refused${at}: ${refusals[outcome.reason]}`;
     }
     case 'not-taken':
-      return 'was not taken';
+      return 'failed with no effect';
     case 'unknown':
-      return 'heard nothing';
+      return 'got no response';
     default:
       outcome satisfies never;
       return '';
@@ -100,7 +100,7 @@ export function labelOf({ action, outcome }: Operation): string {
 function shortAction(action: Action): string {
   switch (action.kind) {
     case 'get':
-      return action.quorum ? 'read' : 'plain read';
+      return action.quorum ? 'read' : 'local read';
     case 'set':
     case 'create':
     case 'update':
@@ -117,8 +117,8 @@ function shortAction(action: Action): string {
 }
 
 function shortOutcome(action: Action, outcome: Outcome): string {
-  if (outcome.kind === 'unknown') return 'no answer';
-  if (outcome.kind === 'not-taken') return 'not taken';
+  if (outcome.kind === 'unknown') return 'no response';
+  if (outcome.kind === 'not-taken') return 'no effect';
   if (outcome.kind === 'refused') {
     return action.kind === 'get' ? 'absent' : refusals[outcome.reason];
   }

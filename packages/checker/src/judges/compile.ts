@@ -136,7 +136,7 @@ class Compiler {
     setEffect(step, action);
     if (node !== undefined && node.value !== step.newValue) {
       const [asked, told] = [step.newValue ?? '', node.value].map((text) => JSON.stringify(text));
-      this.#contradict(`a write of ${asked} was answered with ${told}`, [step.operation]);
+      this.#contradict(`a write of ${asked} returned the value ${told}`, [step.operation]);
     }
     if (given) {
       step.call = -Infinity;
@@ -164,8 +164,8 @@ class Compiler {
     this.#see(previous, step.operation);
     if (step.index !== 0 && step.index !== previous.modifiedIndex) {
       this.#contradict(
-        `the compare with index ${step.index} succeeded, and the answer names ` +
-          `index ${previous.modifiedIndex} as the one before`,
+        `the compare with index ${step.index} succeeded, but the response reports ` +
+          `index ${previous.modifiedIndex} as the previous index`,
         [step.operation],
       );
     }
@@ -186,15 +186,15 @@ class Compiler {
     if (!isEither && created !== 0 && (created === index) !== (step.effect === 'renew')) {
       this.#contradict(
         step.effect === 'renew'
-          ? `a write that begins a new life of the key was told createdIndex ${created} ` +
-              '(a write of the v3 API is a "put")'
-          : `a write that keeps the life of the key was told a createdIndex of its own`,
+          ? `a write that creates or replaces the key returned the createdIndex ${created} instead of its own index ` +
+              '(record a write of the v3 API as "put")'
+          : 'a write that updates an existing key returned its own index as the createdIndex',
         [step.operation],
       );
     }
     if (version.maker !== undefined || version.given) {
       const other = version.maker?.operation ?? version.witness;
-      this.#contradict(`two writes were both told index ${index}`, [
+      this.#contradict(`two writes both returned index ${index}`, [
         ...(other === undefined ? [] : [other]),
         step.operation,
       ]);
@@ -233,7 +233,7 @@ class Compiler {
     }
     if (!known.removed) {
       this.#contradict(
-        `index ${index} was told for a removal and for a value`,
+        `index ${index} was returned for both a deletion and a value`,
         both(known.witness, witness),
       );
     }
@@ -244,7 +244,7 @@ class Compiler {
     const { modifiedIndex: index, createdIndex, value } = told;
     const operations = both(known.witness, witness);
     if (known.removed) {
-      this.#contradict(`index ${index} was told for a removal and for a value`, operations);
+      this.#contradict(`index ${index} was returned for both a deletion and a value`, operations);
     } else if (known.value !== undefined && value !== undefined && known.value !== value) {
       const values = `${JSON.stringify(known.value)} and ${JSON.stringify(value)}`;
       this.#contradict(`index ${index} was seen with two values, ${values}`, operations);
@@ -254,7 +254,7 @@ class Compiler {
       known.createdIndex !== createdIndex
     ) {
       const two = `${known.createdIndex} and ${createdIndex}`;
-      this.#contradict(`index ${index} was seen with two createdIndexes, ${two}`, operations);
+      this.#contradict(`index ${index} was seen with two createdIndex values, ${two}`, operations);
     }
   }
 
@@ -353,7 +353,7 @@ function nobodyWrote(version: Seen): Contradiction {
   const value = version.value === undefined ? 'something' : JSON.stringify(version.value);
   return {
     kind: 'contradiction',
-    reason: `${value} was seen with index ${version.index}, and nobody wrote it`,
+    reason: `${value} was seen with index ${version.index}, but no client wrote it`,
     operations: version.witness === undefined ? [] : [version.witness],
   };
 }

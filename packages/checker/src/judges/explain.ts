@@ -98,9 +98,9 @@ function sentence(operations: readonly Operation[], impossible: Operation, state
   }
   const shown = impossible.outcome.kind === 'ok' ? impossible.outcome.node?.modifiedIndex : 0;
   if (impossible.action.kind === 'get' && shown !== undefined && shown > 0 && shown < state.last) {
-    return `${describe(impossible)}, but index ${state.last} had replaced that`;
+    return `${describe(impossible)}, but index ${state.last} had already overwritten that value`;
   }
-  return `${describe(impossible)}, but the key was ${describeVersion(versionOf(state))} then`;
+  return `${describe(impossible)}, but the key was ${describeVersion(versionOf(state))} at that point`;
 }
 
 /** `late` began when `known` had ended, and was told less. */
@@ -109,7 +109,7 @@ export function tooOld(late: Operation, known: Operation): string {
   const place = known.key === late.key ? '' : ` on ${known.key}`;
   const shown = known.outcome.kind === 'ok' ? (known.outcome.node?.modifiedIndex ?? 0) : 0;
   const index = toldIndex(known);
-  const store = shown > toldIndex(late) || shown === index ? '' : `, the store being at ${index}`;
+  const store = shown > toldIndex(late) || shown === index ? '' : `, when the store was at index ${index}`;
   return `${describe(late)}, ${gap} ms after ${describe(known)}${place}${store}`;
 }
 

@@ -44,7 +44,7 @@ function judgeQueue(queue: readonly Hold[]): LockVerdict | undefined {
     const { heldFrom = Infinity, client } = hold;
     const { lastWrite = 0 } = former ?? {};
     if (former !== undefined && lastWrite > heldFrom) {
-      const reason = `wrote at revision ${lastWrite}, and client ${client} held the lock from ${heldFrom} on`;
+      const reason = `wrote at revision ${lastWrite}, but client ${client} had held the lock since revision ${heldFrom}`;
       return violation(former, reason);
     }
     if ((hold.lastWrite ?? 0) > lastWrite) former = hold;
@@ -55,7 +55,7 @@ function judgeQueue(queue: readonly Hold[]): LockVerdict | undefined {
 function judgeAlone(hold: Hold, marks: readonly Mark[]): string | undefined {
   const { ttl, lastWrite = 0, goneFrom = Infinity, renewedAt, leftAt, seenAt, goneAt } = hold;
   if (lastWrite > goneFrom) {
-    return `wrote at revision ${lastWrite}, and its key was gone at ${goneFrom}`;
+    return `wrote at revision ${lastWrite}, but its lock key was already deleted at revision ${goneFrom}`;
   }
   if (goneAt !== undefined && goneAt < renewedAt + ttl) {
     const after = Math.round(goneAt - renewedAt);
@@ -63,7 +63,7 @@ function judgeAlone(hold: Hold, marks: readonly Mark[]): string | undefined {
   }
   const late = seenAt - calmSince(leftAt, seenAt, marks) - ttl;
   if (late <= graceMs) return undefined;
-  return `renewed its lease no more, and its key was there ${Math.round(late)} ms after the lease had to end`;
+  return `stopped renewing its lease, but its lock key still existed ${Math.round(late)} ms after the lease should have expired`;
 }
 
 /** The latest moment from `from` to `to` at which something happened to the cluster. */

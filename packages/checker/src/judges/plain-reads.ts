@@ -31,15 +31,15 @@ export function judgePlainRead(
   if (outcome.kind !== 'ok' && outcome.kind !== 'refused') return undefined;
   const { index = 0 } = outcome;
   if (index > 0 && index < floor) {
-    return `${describe(read)}, though the same member had told it index ${floor} before`;
+    return `${describe(read)}, although the same member had already returned index ${floor} to this client`;
   }
   const shown = outcome.kind === 'ok' ? (outcome.node?.modifiedIndex ?? 0) : 0;
   if (shown === 0) return judgeAbsence(read, Math.max(floor, index), index > 0, problem);
   const next = seen.find((version) => version.index > shown);
   if (next === undefined || next.index > Math.max(floor, index)) return undefined;
   return (
-    `${describe(read)}, which index ${next.index} had replaced, ` +
-    `though the same member had told it index ${Math.max(floor, index)}`
+    `${describe(read)}, which index ${next.index} had overwritten, ` +
+    `although the same member had returned index ${Math.max(floor, index)} to this client`
   );
 }
 
@@ -59,8 +59,8 @@ function judgeAbsence(
     effect === 'remove' && !placed && end >= setAt;
   if (steps.some(isGone) || open.some((alike) => alike.steps.some(isGone))) return undefined;
   return (
-    `${describe(read)}, though index ${newest.index} had set it, ` +
-    `and the member had come to index ${told}`
+    `${describe(read)}, although the key was set at index ${newest.index} ` +
+    `and the member had reached index ${told}`
   );
 }
 

@@ -63,7 +63,7 @@ function judgeNext(
   if (index === last && !isNew) return `saw index ${index} twice`;
   if (index < last) return `saw index ${index} after index ${last}`;
   if (other === undefined || (other.key === key && other.value === value)) return undefined;
-  return `saw ${inWords(change)}, and others ${inWords(other)}`;
+  return `saw ${inWords(change)}, but other clients saw ${inWords(other)}`;
 }
 
 /** Looks for a change that `watcher` should have seen. */
@@ -77,12 +77,12 @@ function checkWhole(
   const until = watcher.until ?? changes.at(-1)?.index ?? 0;
   for (const { after, next, isKept } of cleared) {
     if (isKept === true) {
-      const reason = `was told that index ${after + 1} is compacted, and a read still found it`;
+      const reason = `was told that index ${after + 1} was compacted, but a read at that index still succeeded`;
       return violation(watcher, after + 1, reason);
     }
     if (isKept === false || next - after > kept) continue;
-    const reason = `was told that index ${after + 1} is cleared when the store was at ${next}`;
-    return violation(watcher, after + 1, `${reason}, ${next - after} changes later`);
+    const reason = `was told that index ${after + 1} was cleared from the event history when the store was at index ${next}`;
+    return violation(watcher, after + 1, `${reason}, only ${next - after} changes later`);
   }
   const seen = new Set(changes.map(idOf));
   for (const change of all) {
@@ -105,6 +105,6 @@ function violation(watcher: Watcher, index: number, reason: string): WatchVerdic
 }
 
 function inWords({ index, key, value }: Change): string {
-  const what = value === undefined ? 'the removal' : JSON.stringify(value);
-  return `${what} of ${key} (index ${index})`;
+  const what = value === undefined ? 'the deletion of' : `${JSON.stringify(value)} for`;
+  return `${what} ${key} (index ${index})`;
 }

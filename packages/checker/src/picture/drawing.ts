@@ -16,11 +16,11 @@ export function drawScene(scene: Scene): string {
   const { width } = scene;
   return [
     `<svg width="${Math.ceil(width)}" height="${bottom + 30}" role="img" ` +
-      'aria-label="Operations by client over time; the table below says the same">',
+      'aria-label="Operations by client over time; the table below lists the same operations">',
     ...scene.bands.map((band) => drawBand(band, bottom)),
     ...scene.lanes.map((name, lane) => drawLane(name, lanesTop + lane * laneHeight, width)),
     ...scene.ticks.map(({ x, at }) => drawTick(x, at, top, bottom)),
-    ...(scene.spans.length > 0 ? [drawName('the key', keyTop)] : []),
+    ...(scene.spans.length > 0 ? [drawName('key state', keyTop)] : []),
     ...scene.spans.map((span, at) => drawSpan(span, keyTop, at === scene.spans.length - 1)),
     ...scene.bars.map((bar) => drawBar(bar, y(bar.lane))),
     drawOrder(scene.bars, y),
@@ -90,7 +90,7 @@ function drawBar(bar: Bar, y: number): string {
     point === undefined ? '' : `<circle cx="${round(point)}" cy="${y + barHeight + 5}" r="4"/>`;
   const cross =
     role === 'impossible'
-      ? `<text class="cross" x="${round(from)}" y="${y - 4}">✗ cannot be</text>`
+      ? `<text class="cross" x="${round(from)}" y="${y - 4}">✗ violation</text>`
       : '';
   return (
     `<g class="${classes}"${role === 'impossible' ? ' id="first-error"' : ''}>` +

@@ -34,14 +34,14 @@ function render(verdict: Verdict, history: History): [string, string] {
     case 'linearizable': {
       const { operations, keys, open } = verdict;
       const text =
-        `One order explains all ${operations} operations on ${keys} keys. ` +
-        `${open} writes had no answer.`;
+        `All ${operations} operations on ${keys} keys have a valid linearization. ` +
+        `${open} writes are indeterminate (no response).`;
       return ['Linearizable', `<h1><b>✓</b> Linearizable</h1><p class="reason">${text}</p>`];
     }
     case 'unknown': {
       const text =
-        `The search on <code>${escapeHtml(verdict.key)}</code> gave up after ${verdict.steps} ` +
-        'steps. This run proves nothing, and counts as failed.';
+        `The linearizability search on <code>${escapeHtml(verdict.key)}</code> gave up after ${verdict.steps} ` +
+        'steps. The result is inconclusive and counts as a failure.';
       return ['Undecided', `<h1><b>?</b> Undecided</h1><p class="reason">${text}</p>`];
     }
     default:
@@ -53,24 +53,25 @@ function renderViolation(violation: Violation, history: History): string {
   const { key, reason, operations, order, before } = violation;
   const scene = makeScene(violation, history);
   const count =
-    operations.length === 1 ? 'This answer is' : `These ${operations.length} answers are`;
+    operations.length === 1 ? 'This operation is' : `These ${operations.length} operations are`;
   const earlier = scene.earlier > 0 ? ` (and ${scene.earlier} earlier ones, not shown)` : '';
   const legend =
     order.length === 0
       ? ''
-      : '<p class="note">A bar lasts from the call to the answer; a dashed one had none, so its request ' +
-        'may have happened or not. Each request must take effect at one moment of its bar. The dots ' +
-        `are such moments${earlier}, and explain the answers up to the red one: the key was ` +
-        `${escapeHtml(describeVersion(before))} then. Numbers behind values are indexes, times are ` +
-        'milliseconds, and time is stretched where much happens.</p>';
+      : '<p class="note">Each bar spans one operation, from request to response. A dashed bar is an ' +
+        'indeterminate operation: it got no response, so it may or may not have taken effect. Each ' +
+        'operation must take effect at one instant within its bar. The dots mark such linearization ' +
+        `points${earlier}. They explain all responses before the red one, at which point the key was ` +
+        `${escapeHtml(describeVersion(before))}. The number after a value is its index. Times are in ` +
+        'milliseconds, and the time axis is stretched where operations are dense.</p>';
   return [
     `<h1><b>✗</b> Not linearizable: <code>${escapeHtml(key)}</code></h1>`,
     `<p class="reason">${escapeHtml(capitalised(reason))}.</p>`,
-    '<p><a href="#first-error">Go to the answer that cannot be</a></p>',
+    '<p><a href="#first-error">Go to the first violation</a></p>',
     `<div class="scene">${drawScene(scene)}</div>`,
     legend,
-    `<h2>${count} enough to see it</h2>`,
-    '<table><tr><th>called, ms<th>answered, ms<th>client<th>member<th>key<th>what it did<th>what it heard</tr>',
+    `<h2>${count} enough to show the violation</h2>`,
+    '<table><tr><th>invoked (ms)<th>returned (ms)<th>client<th>member<th>key<th>operation<th>result</tr>',
     ...operations.map((operation) => renderRow(operation, operation === violation.impossible)),
     '</table>',
   ].join('\n');
@@ -103,7 +104,7 @@ function renderGaps(history: History): string {
   });
   return [
     '<h2>Longest times without an acknowledged write</h2>',
-    '<table><tr><th>from<th>to<th>milliseconds<th>fault</tr>',
+    '<table><tr><th>from (ms)<th>to (ms)<th>duration (ms)<th>fault</tr>',
     ...rows,
     '</table>',
   ].join('\n');

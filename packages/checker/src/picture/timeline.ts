@@ -32,15 +32,15 @@ export function renderTimeline({ operations, marks }: History): string {
       extent,
     ),
   }));
-  const all = lanes.length === 0 ? [{ name: 'answers', ...countsOf(operations, extent) }] : lanes;
+  const all = lanes.length === 0 ? [{ name: 'responses', ...countsOf(operations, extent) }] : lanes;
   const most = Math.max(1, ...all.flatMap(({ answered, open }) => [...answered, ...open]));
   const bands = rowsOf(marks, place);
   const top = 8 + (1 + Math.max(-1, ...bands.map(({ row }) => row))) * rowHeight;
   const bottom = top + all.length * laneHeight;
   return [
-    '<h2>The whole run</h2>',
+    '<h2>Timeline of the whole run</h2>',
     `<div class="scene"><svg width="${width + 24}" height="${bottom + 30}" role="img" ` +
-      'aria-label="Faults, elections, and answers of each member over time">',
+      'aria-label="Faults, elections, and responses of each member over time">',
     ...bands.map((band) => drawMark(band, bottom)),
     ...all.map((lane, i) => drawLane(lane, top + i * laneHeight, most)),
     ...Array.from({ length: ticks + 1 }, (_, i) => {
@@ -49,9 +49,9 @@ export function renderTimeline({ operations, marks }: History): string {
       return `<text class="time" x="${round(at)}" y="${bottom + 18}">${seconds.toFixed(1)} s</text>`;
     }),
     '</svg></div>',
-    '<p class="note">Bars are answers of a member, at most ' +
-      `${most} in ${((extent.to - extent.from) / slices).toFixed(0)} ms; those below its line are ` +
-      'requests that it did not take or did not answer.</p>',
+    '<p class="note">Bars above a line count the responses of that member. Bars below it count ' +
+      'requests that failed with no effect or got no response. The scale goes up to ' +
+      `${most} requests per ${((extent.to - extent.from) / slices).toFixed(0)} ms.</p>`,
   ].join('\n');
 }
 

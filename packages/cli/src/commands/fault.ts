@@ -48,7 +48,7 @@ export async function breakNode(
   if (kind !== 'pause' && target === 'discovery') {
     if (isCheck(flags)) return;
     await cluster.inject({ kind: 'discovery' }, { forMs: healAfter(flags.for) });
-    await report(cluster, await cluster.status(), 'discovery is gone', flags, context);
+    await report(cluster, await cluster.status(), 'the discovery service is down', flags, context);
     return;
   }
   const node = await findNode(cluster, target);
@@ -71,7 +71,7 @@ function isCheck(flags: FaultFlags): boolean {
 function healAfter(text: string | undefined): number {
   const forMs = duration('--for', text);
   if (text === undefined || forMs > 0) return forMs;
-  throw new UsageError(`--for ${text}: more than nothing is needed; leave it out for no end`);
+  throw new UsageError(`--for ${text}: the duration must be greater than zero; omit --for to keep the fault until you heal it`);
 }
 
 /** What no runtime here can imitate is refused by the cluster, with the reason. */
@@ -120,7 +120,7 @@ function tellBypass(cluster: Cluster, links: readonly LinkName[], context: Conte
   const example = cluster.plan.nodes[0]?.address ?? '';
   tell(
     context,
-    `programs notice this at the addresses of "corral env", not at those that members tell them (${example})\n`,
+    `this fault affects connections to the addresses from "corral env", but not to those that members advertise (such as ${example})\n`,
   );
 }
 
@@ -143,8 +143,8 @@ export async function loseLeader(flags: FaultFlags, context: Context): Promise<v
   const inject = (options: FaultOptions) => cluster.loseLeader(options);
   const { status, ended } = await injected(cluster, flags, context, { inject });
   const { leader } = status;
-  const now = leader === null ? ' · nobody leads' : ` · ${leader} has not noticed yet`;
-  const what = `no central node reaches another${ended === '' ? now : ended}`;
+  const now = leader === null ? ' · no leader' : ` · ${leader} has not stepped down yet`;
+  const what = `cut all links between central nodes${ended === '' ? now : ended}`;
   await report(cluster, status, what, flags, context);
 }
 
@@ -163,7 +163,7 @@ export async function breakLink(
     .filter((one) => one !== undefined)
     .join(', ');
   if (kind === 'slow' && given === '') {
-    throw new UsageError('slow by what? Give --delay, --jitter or --rate');
+    throw new UsageError('slow needs at least one of --delay, --jitter and --rate');
   }
   const cluster = await openCluster(undefined, flags, context);
   const links = await readLinks(cluster, text);
@@ -180,7 +180,7 @@ export async function breakLink(
   // One that the runtime lacks goes on, to be refused with the reason.
   if (isCheck(flags) && whyNot(spec, cluster.plan.runtime) === undefined) return;
   await cluster.inject(spec, { forMs: healAfter(flags.for) });
-  const what = kind === 'drop' ? `loses ${given} of its packets` : `slowed: ${given}`;
+  const what = kind === 'drop' ? `drops ${given} of its packets` : `slowed: ${given}`;
   await report(cluster, await cluster.status(), `${where} ${what}`, flags, context);
   tellBypass(cluster, links, context);
 }
@@ -193,7 +193,7 @@ function readMeasure(name: keyof typeof measures, flags: FaultFlags): number | u
   if (value === 'rate') return rate(option, text);
   const percent = Number(/^(\d{1,3}(?:\.\d+)?)%$/.exec(text ?? '')?.[1] ?? 0);
   if (percent > 0 && percent <= 100) return percent / 100;
-  throw new UsageError(`${option} ${text ?? ''}: a part such as 30% is needed, at most 100%`);
+  throw new UsageError(`${option} ${text ?? ''}: expected a percentage above 0% and up to 100%, such as 30%`);
 }
 
 export async function heal(
@@ -202,7 +202,7 @@ export async function heal(
   context: Context,
 ): Promise<void> {
   if (target === undefined && flags.all !== true) {
-    throw new UsageError('heal what? Give a node, the number of a fault, or --all');
+    throw new UsageError('specify what to heal: a node, a fault ID, or --all');
   }
   const cluster = await openCluster(undefined, flags, context);
   // The fault of that number may be yet to come.
@@ -214,7 +214,7 @@ export async function heal(
     await cluster.heal(what);
     return cluster.settle({ withinMs: settleMs });
   });
-  const done = isBroken ? `healed ${target ?? 'everything'}` : 'no fault was in force';
+  const done = isBroken ? `healed ${target ?? 'everything'}` : 'no active faults to heal';
   await report(cluster, status, done, flags, context);
 }
 
@@ -227,7 +227,7 @@ async function healTarget(
   const id = /^#?(\d+)$/.exec(target)?.[1];
   if (id === undefined) return { node: await cluster.linkEnd(target) };
   const known = (await cluster.faults()).some((one) => one.id === Number(id));
-  const hint: Hint = `no fault ${id} is in force: corral fault ls${nameFlag(cluster.name)}`;
+  const hint: Hint = `no active fault has the ID ${id}; to list the faults: corral fault ls${nameFlag(cluster.name)}`;
   if (!known) throw new UsageError(hint);
   return { id: Number(id) };
 }
@@ -275,7 +275,7 @@ async function injected(
       ...(lost === undefined ? {} : { lost }),
     });
     const isOver = until !== null && !(await cluster.faults()).some(({ id }) => id === record?.id);
-    if (isOver) ended = ` · healed by itself meanwhile (--for ${flags.for ?? ''})`;
+    if (isOver) ended = ` · already healed automatically (--for ${flags.for ?? ''})`;
     return seen;
   });
   return { status, ended };
@@ -327,7 +327,7 @@ export async function runFaultList(
 async function readLinks(cluster: Cluster, text: string): Promise<readonly LinkName[]> {
   const [first = '', second, extra] = text.split(':');
   if (extra !== undefined || first === '' || second === '') {
-    throw new UsageError(`${text} is no link: give FROM:TO, for instance n1:n3`);
+    throw new UsageError(`${text} is not a link: expected FROM:TO, such as n1:n3`);
   }
   const from = await cluster.linkEnd(first);
   const ends =
@@ -336,7 +336,7 @@ async function readLinks(cluster: Cluster, text: string): Promise<readonly LinkN
       : [await cluster.linkEnd(second)];
   const links = ends.filter((to) => to !== from).map((to) => ({ from, to }));
   if (links.length > 0) return links;
-  throw new UsageError(`${text}: a link has two different ends`);
+  throw new UsageError(`${text}: the two ends of a link must be different`);
 }
 
 /** `n1,n2 / n3`; `n1,n2` alone is cut off from everybody else. */
@@ -350,7 +350,7 @@ async function readGroups(
   const [one = 'n1', ...others] = all;
   const example: Remedy = `corral fault partition ${one} / ${others.join(',')}${nameFlag(cluster.name)}`;
   if (extra !== undefined || (!separated && words.length > 1)) {
-    throw new UsageError(`two groups, with one slash between them: ${example}`);
+    throw new UsageError(`expected two groups separated by one slash, for example: ${example}`);
   }
   const read = async (text: string): Promise<string[]> => {
     const names = text.split(/[\s,]+/).filter((name) => name !== '');
@@ -360,7 +360,7 @@ async function readGroups(
   const given = await read(right);
   const b = given.length > 0 ? given : all.filter((name) => !a.includes(name));
   if (a.length === 0 || b.length === 0) {
-    throw new UsageError(`which nodes? For instance: ${example}`);
+    throw new UsageError(`each side of a partition needs at least one node, for example: ${example}`);
   }
   const both = a.find((name) => b.includes(name));
   if (both !== undefined) throw new UsageError(`${both} cannot be on both sides of a partition`);

@@ -76,7 +76,7 @@ export function renderVerdict(
   const { green, red } = colours(context, 'stdout');
   const word = wordOf(judgement, facts);
   const reason = whyOf(judgement, facts);
-  const isUnread = unread === 0 ? '' : `; ${unread} could not be looked for`;
+  const isUnread = unread === 0 ? '' : `; ${unread} could not be verified`;
   const { linearizable, watch, locks } = judgement;
   const answers = { linearizable: 'yes', violation: 'no', unknown: 'undecided' };
   const during = gap?.fault === undefined ? '' : `, during ${gap.fault.text}`;
@@ -88,19 +88,19 @@ export function renderVerdict(
   const lines: readonly (readonly [string, string | undefined])[] = [
     ['acknowledged writes lost', `${lost.length} of ${acknowledged}${isUnread}`],
     ['linearizable', answers[linearizable.kind]],
-    ['watchers saw each change once', watch && describeWatch(watch)],
-    ['locks and their leases held', locks && describeLocks(locks)],
+    ['watchers saw each event once', watch && describeWatch(watch)],
+    ['locks and leases correct', locks && describeLocks(locks)],
     ['longest time without a write', gap && `${Math.round(gap.milliseconds)} ms${during}`],
-    ['writes without an answer', `${unknown}; requests not taken: ${notTaken}`],
+    ['indeterminate writes', `${unknown}; requests that failed with no effect: ${notTaken}`],
     ['faults', faults && `${faults}, in ${((tookMs ?? 0) / 1_000).toFixed(1)} s`],
-    ['members hold the same', equal],
-    ['code', facts.code],
-    ['page', page],
-    ['repeat', repeat],
+    ['members converged', equal],
+    ['tested code', facts.code],
+    ['report', page],
+    ['reproduce', repeat],
   ];
   const colour = word === 'PASS' ? green : red;
   return [
-    `${colour(word)}  ${reason ?? 'one order explains every answer, and nothing is lost'}`,
+    `${colour(word)}  ${reason ?? 'the history is linearizable, and no acknowledged write was lost'}`,
     ...lines.flatMap(([name, text]) => (text === undefined ? [] : [` ${name.padEnd(30)}${text}`])),
     '',
   ].join('\n');
@@ -108,12 +108,12 @@ export function renderVerdict(
 
 function describeWatch(watch: NonNullable<Judgement['watch']>): string {
   if (watch.kind === 'violation') return `no: watcher ${watch.watcher}, at revision ${watch.index}`;
-  return `yes: ${counted(watch.changes, 'change')}, ${counted(watch.watchers, 'watcher')}`;
+  return `yes: ${counted(watch.changes, 'event')}, ${counted(watch.watchers, 'watcher')}`;
 }
 
 function describeLocks(locks: NonNullable<Judgement['locks']>): string {
   if (locks.kind === 'violation') return `no: client ${locks.client}`;
-  return `yes: ${counted(locks.holds, 'time')}`;
+  return `yes: ${counted(locks.holds, 'acquisition')}`;
 }
 
 /** A wrong answer first; then why the cluster did not recover, which explains what was not proven. */

@@ -9,24 +9,39 @@ import { addName, addOutput, addTalk } from './options.js';
 const load = () => import('../commands/check/run.js');
 
 const aboutRun = `
-register: few keys that all clients write, compare and delete. set: every write has a key of its own.
-queue: keys that are created in order, and taken once. watch: as register, and others watch each change.
-lock: writes under locks by lease. watch and lock use the v3 API. Each of a list has its own clients.
-Where there is no cluster, a fresh one is booted. First the leader suffers each fault of --faults, in
-that order; then chance chooses faults and nodes. They follow each other with time to heal; at the end
-everything is healed, all keys are read again, and all members must hold the same.
---time covers the faults and the recovery from each. A fault that has begun ends with a whole cluster,
-which takes longer where killed nodes boot anew, as containers do. The boot of a fresh cluster comes on top.
---endpoints checks a cluster that is not of Corral: in a folder of its own, which is removed at the end. Nothing
-is broken there but by --nemesis COMMAND, which runs as "COMMAND start" and "COMMAND stop".
-Exit codes: 0 passed, 9 an answer was wrong or a write is lost, 1 undecided, 6 it did not recover.`;
+Workloads (several run concurrently, each with its own clients):
+  register  All clients read, write, compare-and-swap and delete a few shared keys.
+  set       Every write goes to a new key.
+  queue     Clients create keys in order, and dequeue each key once.
+  watch     Like register, while other clients watch every change. Uses the v3 API.
+  lock      Clients write while they hold lease-based locks. Uses the v3 API.
+
+How a check runs:
+  1. If no cluster exists, a fresh one is booted.
+  2. Each fault in --faults is injected on the leader, in the order given.
+  3. Further faults and their nodes are chosen at random. The cluster recovers after each fault.
+  4. All faults are healed, all keys are read again, and all members must have the same data.
+
+--time covers the faults and the recovery from each, but not the boot of a fresh cluster. A fault
+that has started always runs until the cluster has recovered, so a check can exceed --time,
+especially with container nodes, which reboot after a kill.
+
+--endpoints checks an external etcd cluster. The check writes under a key prefix of its own and
+deletes those keys at the end. Faults are injected only by --nemesis COMMAND, which is run as
+"COMMAND start" to inject a fault and as "COMMAND stop" to heal it.
+
+Exit codes:
+  0  passed
+  1  undecided
+  6  the cluster did not recover
+  9  a response was incorrect, or an acknowledged write was lost`;
 
 export function addCheck(program: Command, context: Context, exit: (code: number) => void): void {
-  const check = program.command('check').description('prove that a cluster keeps its word');
+  const check = program.command('check').description('test a cluster for linearizability and lost writes');
   const run = addWork(
     check
       .command('run')
-      .description('break a cluster while clients work, and judge every answer')
+      .description('run a workload while injecting faults, then check every response')
       .argument('[name]', 'name of the cluster'),
   );
   addOutput(addName(addEndpoints(addFresh(run)).addHelpText('after', aboutRun))).action(
@@ -37,8 +52,8 @@ export function addCheck(program: Command, context: Context, exit: (code: number
     addTalk(
       check
         .command('report')
-        .description('judge the history of a check again, and write its page anew')
-        .argument('<dir>', 'what check run has written'),
+        .description('check a saved history again and regenerate its HTML report')
+        .argument('<dir>', 'results directory of "corral check run"'),
     ),
   ).action(async (folder: string, flags: CommonOptions) =>
     (await load()).runCheckReport(folder, flags, context, exit),
@@ -50,28 +65,28 @@ function addWork(run: Command): Command {
   return run
     .option(
       '--workload <list>',
-      'of register, set, queue, watch, lock (default: register; with the v3 API watch,lock)',
+      'comma-separated workloads: register, set, queue, watch, lock (default: register, or watch,lock with the v3 API)',
     )
-    .option('--api <version>', 'v2 or v3 (default: v3 where the members are real etcds, else v2)')
+    .option('--api <version>', 'etcd API to use: v2 or v3 (default: v3 if the members run real etcd, otherwise v2)')
     .option(
       '--faults <list>',
-      'of kill, pause, stop, partition, one-way, refuse, reset, slow, drop; or none (default: kill,partition,pause)',
+      'comma-separated faults: kill, pause, stop, partition, one-way, refuse, reset, slow, drop; or none (default: kill,partition,pause)',
     )
-    .option('--time <duration>', 'how long clients work and faults come', '30s')
-    .option('--seed <number>', 'the same requests and the same faults again')
-    .option('--clients <number>', 'each with one request at a time', '4')
-    .option('--rate <number>', 'requests a second of all clients (default: what is answered)')
-    .option('--lose-quorum', 'faults may hit more nodes than the cluster can lose')
-    .option('--out <dir>', 'for the results (default: corral-check-SEED in this folder)');
+    .option('--time <duration>', 'how long to run the workload and inject faults', '30s')
+    .option('--seed <number>', 'random seed; the same seed repeats the same requests and faults')
+    .option('--clients <number>', 'clients per workload; each sends one request at a time', '4')
+    .option('--rate <number>', 'total requests per second (default: unlimited, or 50 with --endpoints)')
+    .option('--lose-quorum', 'allow faults on so many nodes at once that the cluster loses quorum')
+    .option('--out <dir>', 'directory for the results (default: ./corral-check-SEED)');
 }
 
 function addFresh(run: Command): Command {
   return run
     .option('--fresh', 'boot a cluster for this check, and remove it afterwards')
-    .option('--central <number>', 'central nodes of a fresh cluster (default: 3)')
-    .option('--runtime <runtime>', 'of a fresh cluster: auto, process or docker')
-    .option('--store <store>', 'of a fresh cluster: corral or etcd')
-    .option('--failover <way>', 'of a fresh cluster: etcd or quick');
+    .option('--central <number>', 'number of central nodes in a fresh cluster (default: 3)')
+    .option('--runtime <runtime>', 'runtime of a fresh cluster: auto, process or docker')
+    .option('--store <store>', 'store of a fresh cluster: corral or etcd')
+    .option('--failover <mode>', 'failover mode of a fresh cluster: etcd or quick');
 }
 
 /** For a cluster that is not of Corral. */
@@ -79,19 +94,19 @@ function addEndpoints(run: Command): Command {
   return run
     .option(
       '--endpoints <urls>',
-      'members of a cluster that is not of Corral, with commas between them',
+      'check an external cluster: comma-separated client URLs of its members',
     )
     .option(
       '--nemesis <command>',
-      'with --endpoints: breaks it when its last word is start, heals it at stop',
+      'with --endpoints: command that injects a fault (argument "start") and heals it (argument "stop")',
     )
-    .option('--prefix <folder>', 'with --endpoints: write below this folder of the store')
-    .option('--cacert <file>', 'with --endpoints: the authority of its certificates')
-    .option('--cert <file>', 'with --endpoints: the certificate to show')
-    .option('--key <file>', 'with --endpoints: the private key of --cert')
+    .option('--prefix <prefix>', 'with --endpoints: write only under this key prefix')
+    .option('--cacert <file>', 'with --endpoints: CA certificate for verifying the members')
+    .option('--cert <file>', 'with --endpoints: TLS client certificate')
+    .option('--key <file>', 'with --endpoints: private key for --cert')
     .option(
       '--user <name>',
-      'with --endpoints: as in etcdctl; better ETCDCTL_USER and ETCDCTL_PASSWORD',
+      'with --endpoints: user[:password], as in etcdctl; prefer ETCDCTL_USER and ETCDCTL_PASSWORD',
     )
     .addOption(new Option('--password <password>').hideHelp())
     .addOption(new Option('--ca-file <file>').hideHelp())

@@ -18,18 +18,27 @@ const load = () => import('../commands/fault.js');
 export function addFaults(program: Command, context: Context): void {
   const fault = program
     .command('fault')
-    .description('break the cluster, and mend it')
+    .description('inject and heal faults')
     .addHelpText(
       'after',
       `
-Targets are node names or roles: leader, follower, worker, any; discovery can be killed and stopped,
-too. Links are FROM:TO and mean what travels from the one to the other; FROM alone means from it to
-all nodes. One end may be client: the programs of this machine that use the addresses of "corral env".
-With plain processes a cut stalls the bytes of a link, and a connection dialled during a cut is
-silent. Lost packets cannot be imitated: drop says so. Programs of other make dial nodes directly
-and do not notice what is done to links.
-With containers packets are dropped inside the node, for every program. Lost packets can be had; a
-delay only where the kernel has netem.`,
+Targets:
+  A node name, or a role: leader, follower, worker or any. "kill" and "stop" also accept
+  discovery, the discovery service.
+
+Links:
+  FROM:TO is the traffic from one node to another, in that direction. FROM without :TO is the
+  traffic from that node to all nodes. Either end can be client, which stands for the applications
+  on this machine that connect to the addresses from "corral env".
+
+Process nodes:
+  A partition stalls the traffic on a link, and a connection opened during the partition gets no
+  response. Packet loss cannot be simulated, so "drop" fails with an error. Third-party programs
+  on a node connect to other nodes directly, so link faults do not affect them.
+
+Container nodes:
+  Packets are dropped inside the node, so link faults affect every program. "drop" is supported.
+  Delays need a kernel with netem.`,
     );
   addNodeFaults(fault, context);
   addPartitions(fault, context);
@@ -57,14 +66,14 @@ function addPartitions(fault: Command, context: Context): void {
       .description(linkFaults.cut.help)
       .argument(
         '<groups...>',
-        'two groups with a slash between them; one group alone is cut off from all others',
+        'two groups of nodes separated by a slash; a single group is cut off from all other nodes',
       )
-      .option('--one-way', 'only from the first group to the second'),
+      .option('--one-way', 'block only the traffic from the first group to the second'),
   ).action(async (words: readonly string[], flags: FaultFlags) =>
     (await load()).partition(words, flags, context),
   );
   timed(
-    fault.command('isolate').description('cut a node off from all others').argument('<target>'),
+    fault.command('isolate').description('cut a node off from all other nodes').argument('<target>'),
   ).action(async (target: string, flags: FaultFlags) =>
     (await load()).isolate(target, flags, context),
   );
@@ -102,13 +111,13 @@ function addHealing(fault: Command, context: Context): void {
   checked(
     fault
       .command('heal')
-      .description('undo faults; killed and paused nodes come back')
-      .argument('[target]', 'a node, or the number of a fault')
-      .option('--all', 'everything'),
+      .description('heal faults; killed nodes restart and paused nodes resume')
+      .argument('[target]', 'a node, or a fault ID from "corral fault ls"')
+      .option('--all', 'heal all faults'),
   ).action(async (target: string | undefined, flags: FaultFlags) =>
     (await load()).heal(target, flags, context),
   );
-  const list = addList(fault, 'faults in force').argument('[name]', 'name of the cluster');
+  const list = addList(fault, 'list the active faults').argument('[name]', 'name of the cluster');
   addListOutput(addName(list)).action(async (name: string | undefined, flags: FaultFlags) =>
     (await load()).runFaultList(name, flags, context),
   );
@@ -116,8 +125,8 @@ function addHealing(fault: Command, context: Context): void {
 
 function timed(command: Command): Command {
   return checked(command)
-    .option('--for <duration>', 'heal by itself after this time')
-    .option('--no-wait', 'return as soon as it is in force, not after the next election');
+    .option('--for <duration>', 'heal the fault automatically after this duration')
+    .option('--no-wait', 'return as soon as the fault is active, without waiting for an election');
 }
 
 function checked(command: Command): Command {

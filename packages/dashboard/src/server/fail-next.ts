@@ -31,7 +31,7 @@ export function failNextRoutes(
       ? await requests.look(Number(id), { waitMs, signal: gone.signal })
       : undefined;
     if (found !== undefined) return found;
-    return refuseRequest(reply, 404, `no failure has the id ${id}: POST fail-next gives one`);
+    return refuseRequest(reply, 404, `no request fault has the ID ${id}: use the ID that POST fail-next returned`);
   });
 }
 
@@ -39,7 +39,7 @@ export function failNextRoutes(
 function readFailure(body: unknown, kinds: Kinds): FailureOrder {
   const { name, kind: word, count: given = 1 } = fieldsOf(body, example);
   if (typeof name !== 'string' || name === '') {
-    throw new ClusterError('E_CONFIG', `"name" must be that of a request, as in ${example}`);
+    throw new ClusterError('E_CONFIG', `"name" must be a request name, as in ${example}`);
   }
   const kind = kinds.find((one) => one === word);
   if (kind === undefined) {
@@ -55,6 +55,6 @@ function readWait(given: unknown = '0'): number {
   const waitMs = typeof given === 'string' && /^\d{1,15}$/.test(given) ? Number(given) : Infinity;
   if (waitMs <= waitMsMax) return waitMs;
   const shown = JSON.stringify(given).slice(0, 100);
-  const message = `waitMs=${shown} is no number of milliseconds from 0 to ${waitMsMax}`;
+  const message = `waitMs=${shown} is not a number of milliseconds from 0 to ${waitMsMax}`;
   throw new ClusterError('E_USAGE', message);
 }

@@ -15,8 +15,8 @@ export function guard(
   const expected = digest(token);
   // Prints the address with the token. A container has a page alone, and no commands.
   const remedy = hasAnyName ? 'docker logs CONTAINER' : 'corral open';
-  const lost = `this address has not the token of the cluster: run ${remedy}, which gives the right one`;
-  const cure = (): string => `use the address that ${remedy} prints`;
+  const lost = `this URL does not contain the cluster's current token: run ${remedy} to get the correct URL`;
+  const cure = (): string => `use the URL that ${remedy} prints`;
   app.addHook('onRequest', async (request, reply) => {
     reply.headers(commonHeaders);
     const names = hasAnyName ? [request.hostname] : [];
@@ -34,7 +34,7 @@ export function guard(
   });
   app.setNotFoundHandler((request, reply) => {
     const path = request.url.replace(/^\/[^/?]*|\?.*/g, '');
-    const message = `there is no ${request.method} ${path}: api/v1/openapi.json lists all there is`;
+    const message = `unknown route ${request.method} ${path}: api/v1/openapi.json lists all routes`;
     return refuseRequest(reply, 404, message);
   });
   app.setErrorHandler((error, _request, reply) => refuse(reply, error));
@@ -53,7 +53,7 @@ export function takeEmptyBodies(app: FastifyInstance): void {
 function foreignWrite({ method, headers }: FastifyRequest): string | undefined {
   const site = headers['sec-fetch-site'];
   if (reading.includes(method) || site === undefined) return undefined;
-  return ['same-origin', 'none'].includes(site) ? undefined : 'pages of other origins may not ask';
+  return ['same-origin', 'none'].includes(site) ? undefined : 'cross-origin requests are not allowed';
 }
 
 function digest(text: string): Buffer {

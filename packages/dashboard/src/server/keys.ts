@@ -70,7 +70,7 @@ async function askFirst(
   raw: IncomingMessage,
   reply: FastifyReply,
 ): Promise<IncomingMessage> {
-  let why = 'no running node has a store that speaks plain HTTP';
+  let why = 'no running node serves etcd over plain HTTP';
   for (const store of stores) {
     try {
       return await askStore(`${store}${path}`, raw, reply);
@@ -79,8 +79,8 @@ async function askFirst(
       if (systemErrorCode(error) !== 'ECONNREFUSED') break;
     }
   }
-  throw new ClusterError('E_NO_QUORUM', `no store answers: ${why}`, {
-    remedies: ['corral status  # tells what is missing'],
+  throw new ClusterError('E_NO_QUORUM', `no etcd member is responding: ${why}`, {
+    remedies: ['corral status  # shows which nodes are unavailable'],
   });
 }
 

@@ -64,7 +64,7 @@ async function readQuery(
 ): Promise<UnitLogsOptions> {
   // With a slash it would name a file elsewhere.
   if (typeof unit !== 'string' || unit.includes('/')) {
-    throw new ClusterError('E_USAGE', 'name one unit, like unit=etcd2');
+    throw new ClusterError('E_USAGE', 'specify exactly one unit name, such as unit=etcd2');
   }
   const nodes = await Promise.all(
     [node ?? []].flat().map((target) => source.resolve(target, { units: false })),
@@ -82,12 +82,12 @@ async function readQuery(
 function countOf(given: string | readonly string[]): number {
   if (typeof given === 'string' && /^\d{1,9}$/.test(given)) return Number(given);
   const shown = JSON.stringify(given).slice(0, 100);
-  throw new ClusterError('E_USAGE', `tail=${shown} is no number of lines`);
+  throw new ClusterError('E_USAGE', `tail=${shown} is not a number of lines`);
 }
 
 function timeOf(given: string | readonly string[]): string {
   const time = new Date(String(given));
   if (!Number.isNaN(time.getTime())) return time.toISOString();
   const shown = JSON.stringify(given).slice(0, 100);
-  throw new ClusterError('E_USAGE', `since=${shown} is no time, like 2026-01-31T12:00:00Z`);
+  throw new ClusterError('E_USAGE', `since=${shown} is not a timestamp such as 2026-01-31T12:00:00Z`);
 }

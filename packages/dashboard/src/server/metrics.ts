@@ -14,7 +14,7 @@ export function metricRoutes(app: FastifyInstance, source: Source): void {
     const { nodes } = await source.status({ units: false });
     const [members] = await Promise.all([Promise.all(nodes.map(figuresOf)), failovers.learn()]);
     const lines = [
-      '# HELP corral_node_up Whether the node runs.',
+      '# HELP corral_node_up Whether the node is running.',
       ...renderFamily('corral_node_up', 'gauge', nodes.map(upOf)),
       ...failovers.render(),
       ...mergeMetrics(members.flat()),
@@ -64,7 +64,7 @@ class Failovers {
 
   render(): readonly string[] {
     return [
-      '# HELP corral_failover_seconds How long nobody led at a change of the leader.',
+      '# HELP corral_failover_seconds Time without a leader during each leader change.',
       ...this.#durations.render(),
     ];
   }

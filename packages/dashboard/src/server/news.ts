@@ -36,5 +36,5 @@ function lastEvent({ headers, query }: FastifyRequest): number | undefined {
   if (given === undefined || given === '') return undefined;
   if (typeof given === 'string' && /^\d{1,15}$/.test(given)) return Number(given);
   const shown = JSON.stringify(given).slice(0, 100);
-  throw new ClusterError('E_USAGE', `after=${shown} is not the number of an event`);
+  throw new ClusterError('E_USAGE', `after=${shown} is not an event ID`);
 }

@@ -14,7 +14,7 @@ const text = { type: 'string' };
 const whole = { type: 'integer' };
 const amount = { type: 'number', minimum: 0 };
 const time = { type: 'string', format: 'date-time' };
-const wallTime = { type: 'integer', description: 'Milliseconds since 1970.' };
+const wallTime = { type: 'integer', description: 'Unix time in milliseconds.' };
 const role = { enum: ['central', 'worker'] };
 const nodeState = { enum: ['running', 'killed', 'paused', 'stopped'] };
 
@@ -47,7 +47,7 @@ function measured(name: keyof typeof measures): readonly [string, Schema] {
 export const schemas: Readonly<Record<string, Schema>> = {
   Refusal: {
     ...fields({ id: text, message: text, remedies: list(text) }),
-    description: 'Why a request is refused, and what helps: commands, most likely first.',
+    description: 'An error. `remedies` lists suggested fixes and commands, the most likely first.',
   },
   Standing: fields({ status: ref('ClusterStatus'), faults: list(ref('FaultRecord')) }),
   ClusterStatus: {
@@ -56,17 +56,17 @@ export const schemas: Readonly<Record<string, Schema>> = {
       name: text,
       runtime: { enum: ['process', 'docker'] },
       state: { enum: ['healthy', 'degraded', 'no-quorum', 'stopped'] },
-      tolerates: { ...whole, description: 'So many central nodes can be lost for certain.' },
+      tolerates: { ...whole, description: 'How many central nodes can fail without loss of quorum.' },
       leader: orNull(text),
       discovery: orNull(fields({ url: text, token: text, size: whole })),
       nodes: list(ref('NodeStatus')),
       'alarms?': {
         ...list(fields({ alarm: text, memberId: text, node: orNull(text) })),
-        description: 'Active alarms of the v3 API, such as NOSPACE. The state is then not healthy.',
+        description: 'Active alarms of the v3 API, such as NOSPACE. While there is one, `state` is not `healthy`.',
       },
       timings: { type: 'object' },
     }),
-    description: 'As the command line prints it with `status -o json`.',
+    description: 'The same object that `corral status -o json` prints.',
   },
   NodeStatus: fields({
     name: text,
@@ -78,11 +78,11 @@ export const schemas: Readonly<Record<string, Schema>> = {
     memberId: orNull(text),
     'doorUrls?': {
       ...list(text),
-      description: 'For programs of this machine: faults of `client` break connections to them.',
+      description: 'Client proxy URLs for applications on this machine. Faults on `client` links affect connections to these URLs.',
     },
     'waitsForQuorum?': {
       const: true,
-      description: 'Its store has had no quorum since it started, and serves no client yet.',
+      description: 'The member has not had quorum since it started, and does not serve clients yet.',
     },
     pid: orNull(whole),
     container: orNull(text),
@@ -97,13 +97,13 @@ export const schemas: Readonly<Record<string, Schema>> = {
       }),
     ),
     units: list({ type: 'object' }),
-    faults: { ...list(text), description: 'kill, pause, stop, no-leader, cut:n1>n2, slow:n1>n2.' },
+    faults: { ...list(text), description: 'Active faults, such as kill, pause, stop, no-leader, cut:n1>n2, slow:n1>n2.' },
     dev: { type: 'object' },
   }),
   Link: {
     ...fields({ from: text, to: text }),
     description:
-      'What travels from a node to another. `client` stands for the programs of this machine.',
+      'The traffic from one node to another. `client` stands for the applications on this machine.',
   },
   FaultSpec: {
     oneOf: [
@@ -118,22 +118,22 @@ export const schemas: Readonly<Record<string, Schema>> = {
   FaultRecord: fields({ id: whole, spec: ref('FaultSpec'), since: time, until: orNull(time) }),
   FaultOrder: fields({
     spec: ref('FaultSpec'),
-    'forMs?': { ...whole, minimum: 0, description: 'Heals by itself after so many milliseconds.' },
+    'forMs?': { ...whole, minimum: 0, description: 'Heal the fault automatically after this many milliseconds.' },
   }),
   HealTarget: {
     ...fields({ 'id?': whole, 'node?': text }),
-    description: 'One fault, all that touch a node, or all without either.',
+    description: '`id` heals one fault, and `node` heals all faults that affect that node. With neither, all faults are healed.',
   },
   FailureOrder: fields({
     name: {
       ...text,
-      description: 'As `corral try` names the request. A star stands for any text: `Put /jobs/*`.',
+      description: 'The request name, as `corral try` prints it. `*` matches any text: `Put /jobs/*`.',
     },
     kind: { enum: requestFailureKinds },
     'count?': {
       ...whole,
       minimum: 1,
-      description: 'That many requests of the name have to come, beginning now. Default: 1.',
+      description: 'Inject the fault into the Nth matching request, counted from now. Default: 1.',
     },
   }),
   NextFailure: {
@@ -144,16 +144,16 @@ export const schemas: Readonly<Record<string, Schema>> = {
       count: whole,
       hit: {
         ...orNull(fields({ request: text, answer: orNull(text) })),
-        description: 'The request that failed, and what the store said to it, where that is known.',
+        description: 'The request that the fault was injected into, and the response from etcd, if known.',
       },
-      problem: { ...orNull(text), description: 'Why the failure could not be brought about.' },
+      problem: { ...orNull(text), description: 'Why the fault could not be injected.' },
       unwatched: {
         ...whole,
         description:
-          'Connections of programs that are open and cannot be hit: they began too early.',
+          'The number of open client connections that the fault cannot affect, because they were opened too early.',
       },
     }),
-    description: '`hit` and `problem` are null while it waits for its request.',
+    description: '`hit` and `problem` are null while the fault is waiting for a matching request.',
   },
   ClusterNews: {
     oneOf: [
@@ -166,7 +166,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
       fields({ kind: kind('rates'), rates: ref('Rates') }),
       {
         ...fields({ kind: kind('missed'), first: whole }),
-        description: 'Events before `first` are not kept any more.',
+        description: 'Events before `first` are no longer retained.',
       },
     ],
   },
@@ -174,7 +174,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
     ...fields({
       id: whole,
       at: wallTime,
-      'tookMs?': { ...amount, description: 'From its beginning, `at`, until it was done.' },
+      'tookMs?': { ...amount, description: 'Milliseconds from `at` until the action completed.' },
       kind: text,
     }),
     oneOf: [
@@ -192,7 +192,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
         term: whole,
         leader: text,
         before: orNull(text),
-        waitedMs: { ...orNull(amount), description: 'How long nobody led.' },
+        waitedMs: { ...orNull(amount), description: 'Milliseconds without a leader.' },
         steps: list(
           fields({
             at: wallTime,

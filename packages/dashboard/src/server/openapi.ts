@@ -22,10 +22,10 @@ const json = (schema: Schema): Schema => typed('application/json', schema);
 const text = { type: 'string' };
 const whole = { type: 'integer' };
 
-const refused = { description: 'Refused.', ...json(ref('Refusal')) };
+const refused = { description: 'Error.', ...json(ref('Refusal')) };
 
 function operation(summary: string, answer: Schema, more: Operation = {}): Operation {
-  const responses = { 200: { description: 'Done.', ...answer }, default: refused };
+  const responses = { 200: { description: 'Success.', ...answer }, default: refused };
   return { summary, ...more, responses };
 }
 
@@ -33,15 +33,15 @@ function operation(summary: string, answer: Schema, more: Operation = {}): Opera
 function stream(summary: string, message: string, more: Operation): Operation {
   const description =
     `Server-sent events. The data of each message is a ${message} as JSON. ` +
-    'A message of the type `refusal` says why the stream ends.';
+    'If the stream ends with an error, its last message has the type `refusal` and contains the reason.';
   return operation(summary, typed('text/event-stream', text), { description, ...more });
 }
 
 const keys = (method: string): Operation => ({
-  summary: `${method} of the v2 API of etcd, at a member`,
+  summary: `Forward a ${method} request to the etcd v2 keys API of a member`,
   description:
-    'Parameters, body, status, headers and answer are those of /v2/keys. `wait=true` waits.',
-  responses: { default: { description: 'As etcd answers.', ...json({ type: 'object' }) } },
+    'The request and the response are the same as for /v2/keys, including parameters, status and headers. `wait=true` waits for a change.',
+  responses: { default: { description: 'The response from etcd.', ...json({ type: 'object' }) } },
 });
 const ofKeys = {
   get: keys('GET'),
@@ -51,55 +51,55 @@ const ofKeys = {
 };
 
 const ofV3 = (root: string): Operation => ({
-  summary: `${root} of the v3 API of etcd, at a member`,
-  description: 'Body and answer are those of etcd, as JSON: keys and values are in base64.',
-  responses: { default: { description: 'As etcd answers.', ...json({ type: 'object' }) } },
+  summary: `Forward a request to ${root} of the etcd v3 API of a member`,
+  description: 'The request and the response use the JSON format of etcd: keys and values are base64-encoded.',
+  responses: { default: { description: 'The response from etcd.', ...json({ type: 'object' }) } },
 });
 
 const paths: Readonly<Record<string, Operation>> = {
-  '/': { get: operation('The page', typed('text/html', text)) },
+  '/': { get: operation('Get the dashboard', typed('text/html', text)) },
   '/metrics': {
-    get: operation('The figures of all nodes, for Prometheus', typed('text/plain', text)),
+    get: operation('Get the Prometheus metrics of all nodes', typed('text/plain', text)),
   },
-  '/api/v1/openapi.json': { get: operation('This description', json({ type: 'object' })) },
-  '/api/v1/status': { get: operation('How things stand', json(ref('Standing'))) },
+  '/api/v1/openapi.json': { get: operation('Get this OpenAPI document', json({ type: 'object' })) },
+  '/api/v1/status': { get: operation('Get the cluster status and the active faults', json(ref('Standing'))) },
   '/api/v1/events': {
-    get: stream('How things stand whenever that changes, and what happens', 'ClusterNews', {
+    get: stream('Stream status changes and cluster events', 'ClusterNews', {
       parameters: [
-        query('after', 'Begins behind the event of that number; 0 gives all that are kept.', {
+        query('after', 'Start after the event with this ID. 0 returns all retained events.', {
           type: 'integer',
         }),
-        { name: 'Last-Event-ID', in: 'header', description: 'As `after`.', schema: text },
+        { name: 'Last-Event-ID', in: 'header', description: 'Same as `after`.', schema: text },
       ],
     }),
   },
   '/api/v1/faults': {
-    post: operation('Break something', json(orNull(ref('FaultRecord'))), {
-      description: 'The answer comes when it is broken, and is null for what is over at once.',
+    post: operation('Inject a fault', json(orNull(ref('FaultRecord'))), {
+      description: 'Responds when the fault is active. The response is null for an instantaneous fault, such as `reset`.',
       requestBody: { required: true, ...json(ref('FaultOrder')) },
     }),
   },
   '/api/v1/heal': {
-    post: operation('Undo faults', json(ref('Standing')), {
+    post: operation('Heal faults', json(ref('Standing')), {
       requestBody: json(ref('HealTarget')),
     }),
   },
   '/api/v1/fail-next': {
-    post: operation('Let the next request of a name fail', json(ref('NextFailure')), {
-      description: 'The answer comes when the requests of programs are counted.',
+    post: operation('Inject a fault into the next matching request', json(ref('NextFailure')), {
+      description: 'Responds when Corral has started to count client requests.',
       requestBody: { required: true, ...json(ref('FailureOrder')) },
     }),
-    delete: operation('Undo all that wait for their request', json({ type: 'null' }), {
-      description: '`heal` without a fault or a node does the same.',
+    delete: operation('Cancel all pending request faults', json({ type: 'null' }), {
+      description: '`heal` without a fault ID or a node also cancels them.',
     }),
   },
   '/api/v1/fail-next/{id}': {
-    get: operation('Whether it has failed', json(ref('NextFailure')), {
+    get: operation('Get the state of a request fault', json(ref('NextFailure')), {
       parameters: [
         path('id', whole),
         query(
           'waitMs',
-          'Waits that long for `hit` or `problem`. Default: 0; at most 600000.',
+          'Wait up to this many milliseconds for `hit` or `problem` to be set. Default: 0. Maximum: 600000.',
           whole,
         ),
       ],
@@ -111,22 +111,22 @@ const paths: Readonly<Record<string, Operation>> = {
     }),
   },
   '/api/v1/logs': {
-    get: stream('The log of a unit', 'LogLine', {
+    get: stream('Stream the log of a unit', 'LogLine', {
       parameters: [
-        query('node', 'A name or a role; several are possible. Default: all nodes.', {
+        query('node', 'A node name or a role. Repeatable. Default: all nodes.', {
           type: 'array',
           items: text,
         }),
-        query('unit', 'Default: etcd2.'),
-        query('since', 'ISO 8601.'),
-        query('tail', 'Earlier lines than so many last ones of each node may be left out.'),
-        query('follow', '1: goes on with new lines.'),
+        query('unit', 'The unit name. Default: etcd2.'),
+        query('since', 'Omit lines older than this time, in ISO 8601.'),
+        query('tail', 'The number of most recent lines needed from each node. Earlier lines may be omitted.'),
+        query('follow', 'Set to 1 to keep streaming new lines.'),
       ],
     }),
   },
   '/api/v1/keys': ofKeys,
   '/api/v1/keys/{path}': {
-    parameters: [{ ...path('path'), description: 'May have slashes.' }],
+    parameters: [{ ...path('path'), description: 'The key. May contain slashes.' }],
     ...ofKeys,
   },
   '/api/v1/v3/kv/{path}': {
@@ -135,24 +135,24 @@ const paths: Readonly<Record<string, Operation>> = {
   },
   '/api/v1/v3/watch': { post: ofV3('/v3/watch') },
   '/api/v1/fleet': {
-    get: operation('Units of fleet; null without fleet', json(orNull(ref('FleetStatus')))),
+    get: operation('List the fleet units; null if fleet is not running', json(orNull(ref('FleetStatus')))),
   },
-  '/api/v1/locks': { get: operation('Machines that hold the reboot lock', json(ref('Locks'))) },
+  '/api/v1/locks': { get: operation('List the machines that hold the reboot lock', json(ref('Locks'))) },
   '/api/v1/discovery': {
     get: operation(
-      'Seats of the discovery token; null without one',
+      'List the members registered with the discovery token; null if there is no token',
       json(orNull(ref('Discovery'))),
     ),
   },
-  '/cloud-config/': { get: operation('The validator of cloud-configs', typed('text/html', text)) },
-  '/cloud-config/health': { get: operation('Whether it answers', json({ type: 'object' })) },
+  '/cloud-config/': { get: operation('Get the cloud-config validator page', typed('text/html', text)) },
+  '/cloud-config/health': { get: operation('Check that the validator is up', json({ type: 'object' })) },
   '/cloud-config/check': {
-    post: operation('Findings in a cloud-config, and its plan', json({ type: 'object' }), {
+    post: operation('Validate a cloud-config, and return the findings and its plan', json({ type: 'object' }), {
       requestBody: { required: true, ...typed('*/*', text) },
     }),
   },
   '/cloud-config/validate': {
-    put: operation('Findings as the validator of CoreOS gives them', json({ type: 'object' }), {
+    put: operation('Validate a cloud-config, and return the findings in the format of the CoreOS validator', json({ type: 'object' }), {
       requestBody: { required: true, ...typed('*/*', text) },
     }),
   },
@@ -164,7 +164,7 @@ export function openapiRoutes(app: FastifyInstance, token: string): void {
     info: {
       title: 'Corral',
       version: '1',
-      description: 'One cluster: how it stands, what happens to it, and how to break and mend it.',
+      description: 'Read the status and events of one cluster, and inject and heal faults.',
     },
     servers: [{ url: `/${token}` }],
     paths,

@@ -24,7 +24,7 @@ export function orderRoutes(app: FastifyInstance, source: Source): void {
     const { name, action: word } = params as { readonly name: string; readonly action: string };
     const action = actions.find((one) => one === word);
     if (action === undefined) {
-      throw new ClusterError('E_USAGE', `a node cannot ${word}: it can ${actions.join(', ')}`);
+      throw new ClusterError('E_USAGE', `unknown node action "${word}": expected one of ${actions.join(', ')}`);
     }
     await source.act(name, action);
     return standing(source);
@@ -43,7 +43,7 @@ function readOrder(body: unknown): FaultOrder {
 function readTarget(body: unknown): HealTarget {
   if (body === undefined || body === null) return {};
   const { id, node } = fieldsOf(body, '{"id":1}, {"node":"n1"} or {}');
-  if (node !== undefined && typeof node !== 'string') throw refused('node', 'the name of a node');
+  if (node !== undefined && typeof node !== 'string') throw refused('node', 'a node name');
   return {
     ...(id === undefined ? {} : { id: count('id', id) }),
     ...(node === undefined ? {} : { node }),
@@ -52,12 +52,12 @@ function readTarget(body: unknown): HealTarget {
 
 export function fieldsOf(body: unknown, example: string): Fields {
   if (typeof body === 'object' && body !== null && !Array.isArray(body)) return body as Fields;
-  throw new ClusterError('E_CONFIG', `this needs an object as JSON, like ${example}`);
+  throw new ClusterError('E_CONFIG', `the request body must be a JSON object, such as ${example}`);
 }
 
 export function count(name: string, value: unknown): number {
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
-  throw refused(name, 'a whole number of 0 or more');
+  throw refused(name, 'a non-negative integer');
 }
 
 function refused(name: string, needed: string): ClusterError {

@@ -30,8 +30,8 @@ async function locks(source: Source, clock: Clock): Promise<Locks> {
     );
   } catch (error) {
     if (!(error instanceof ClientError || error instanceof EtcdApiError)) throw error;
-    const message = `the store does not tell who holds the reboot lock: ${error.message}`;
-    const remedies = ['corral status  # tells what is missing'] as const;
+    const message = `cannot read the reboot lock from etcd: ${error.message}`;
+    const remedies = ['corral status  # shows which nodes are unavailable'] as const;
     throw new ClusterError('E_NO_QUORUM', message, { cause: error, remedies });
   } finally {
     etcd.close();
@@ -70,7 +70,7 @@ async function discovery(source: Source): Promise<Discovery | undefined> {
   const asked = `${url.replace(/\/$/, '')}/${token}`;
   const answer = await fetch(asked, { signal: AbortSignal.timeout(answerLimitMs) }).catch(
     (error: unknown) => {
-      const message = `the discovery service does not answer at ${asked}: ${errorMessage(error)}`;
+      const message = `the discovery service is not responding at ${asked}: ${errorMessage(error)}`;
       throw new ClusterError('E_TIMEOUT', message, { cause: error });
     },
   );

@@ -35,16 +35,16 @@ export function checkEmpty(folder: string): void {
     names = readdirSync(folder);
     if (missing !== undefined) rmSync(missing, { recursive: true });
   } catch (error) {
-    throw new ClusterError('E_CONFIG', `no results can be written: ${errorMessage(error)}`, {
+    throw new ClusterError('E_CONFIG', `cannot create the results directory: ${errorMessage(error)}`, {
       cause: error,
-      remedies: ['name a folder that can be made: --out DIR'],
+      remedies: ['choose a directory that can be created: --out DIR'],
     });
   }
   if (names.length === 0) return;
   throw new ClusterError(
     'E_CONFIG',
-    `${folder} holds ${names[0] ?? ''} and more; results need a folder of their own`,
-    { remedies: ['name one that is not there yet: --out DIR'] },
+    `${folder} is not empty (it contains ${names[0] ?? ''}); the results need a directory of their own`,
+    { remedies: ['choose a new or empty directory: --out DIR'] },
   );
 }
 
@@ -94,10 +94,10 @@ export async function readFolder(folder: string): Promise<HistoryFile> {
     for await (const line of lines) reader.add(line);
     return reader.finish();
   } catch (error) {
-    const what = error instanceof HistoryFormatError ? 'is no history' : 'cannot be read';
+    const what = error instanceof HistoryFormatError ? 'is not a valid history' : 'cannot be read';
     throw new ClusterError('E_CONFIG', `${path} ${what}: ${errorMessage(error)}`, {
       cause: error,
-      remedies: ['give a folder that a check has written'],
+      remedies: ['pass the results directory of a check'],
     });
   }
 }

@@ -98,7 +98,7 @@ export function faultsOn(
   };
 }
 
-/** "healthy 1.2 s after it" */
+/** "healthy 1.2 s after healing" */
 export function healthyText(afterMs: number): string {
-  return `healthy ${(afterMs / 1_000).toFixed(1)} s after it`;
+  return `healthy ${(afterMs / 1_000).toFixed(1)} s after healing`;
 }

@@ -41,19 +41,19 @@ export function checkNumbers({
   const refuse = (message: string): never => {
     throw new ClusterError('E_CONFIG', message);
   };
-  if (!(timeMs >= timeMsMin)) refuse(`a check of ${timeMs} ms is too short: a second is needed`);
-  if (rate !== undefined && !(rate > 0)) refuse(`a rate of ${rate} operations a second is none`);
+  if (!(timeMs >= timeMsMin)) refuse(`a check of ${timeMs} ms is too short: the minimum is 1 s`);
+  if (rate !== undefined && !(rate > 0)) refuse(`a rate of ${rate} operations per second is invalid: it must be greater than 0`);
   if (!(Number.isInteger(clients) && clients > 0 && clients <= 1_000)) {
-    refuse(`${clients} clients: 1 to 1000 are possible`);
+    refuse(`cannot run ${clients} clients: the number must be from 1 to 1000`);
   }
   const expected = ((rate ?? 0) * timeMs) / 1_000;
   if (expected > operationsMax) {
     refuse(
-      `${rate ?? 0} operations a second for ${timeMs / 1_000} s are more than ${operationsMax}, ` +
-        'the most that are judged at once: take less time or a lower rate',
+      `${rate ?? 0} operations per second for ${timeMs / 1_000} s exceed the limit of ${operationsMax} ` +
+        'operations per check: use a shorter time or a lower rate',
     );
   }
   const unknown = faults.find((kind) => !strikeKinds.includes(kind));
   if (unknown === undefined) return;
-  refuse(`no fault "${unknown}" can be drawn; there are: ${strikeKinds.join(' ')}`);
+  refuse(`unknown fault "${unknown}"; expected one of: ${strikeKinds.join(' ')}`);
 }

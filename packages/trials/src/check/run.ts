@@ -60,7 +60,7 @@ export async function runCheck(
   const ms = Math.round(systemClock.now() - healed);
   // Without its end the step counts as failed.
   if (trouble === undefined) {
-    const text = 'all members hold the same';
+    const text = 'all members have the same data';
     onProgress({ kind: 'step', name: 'recovery', state: 'done', ms, text });
   }
   return {

@@ -84,27 +84,27 @@ export function reasonOf({
   if (locks?.kind === 'violation') return `${locks.lock}: ${locks.reason}`;
   if (linearizable.kind === 'unknown') {
     const { key, steps } = linearizable;
-    return `${key}: no order was found in ${steps} steps, and none was excluded; take less time`;
+    return `${key}: the linearizability search gave up after ${steps} steps without a result; run a shorter check`;
   }
-  if (acknowledged === 0) return 'no write was acknowledged: this proves nothing';
+  if (acknowledged === 0) return 'no write was acknowledged, so the history proves nothing';
   return unread === 0 ? undefined : describeUnread(unread);
 }
 
-/** "nobody knows of 3 acknowledged writes whether they are there: ..." */
+/** "3 acknowledged writes could not be verified: ..." */
 export function describeUnread(unread: number): string {
   return (
-    `nobody knows of ${unread} acknowledged write${unread === 1 ? '' : 's'} whether they are there: ` +
-    'their keys were not read afterwards'
+    `${unread} acknowledged write${unread === 1 ? '' : 's'} could not be verified: ` +
+    `${unread === 1 ? 'its key was' : 'their keys were'} not read afterwards`
   );
 }
 
-/** "2 acknowledged writes are gone, the first: /a/k3 = v12, index 40". */
+/** "2 acknowledged writes were lost; the first: /a/k3 = v12, index 40". */
 export function describeLost(lost: readonly Operation[]): string {
   const [first] = lost;
   const node = first?.outcome.kind === 'ok' ? first.outcome.node : undefined;
   const what = `${first?.key ?? ''} = ${node?.value ?? ''}, index ${node?.modifiedIndex ?? 0}`;
-  if (lost.length === 1) return `an acknowledged write is gone: ${what}`;
-  return `${lost.length} acknowledged writes are gone, the first: ${what}`;
+  if (lost.length === 1) return `an acknowledged write was lost: ${what}`;
+  return `${lost.length} acknowledged writes were lost; the first: ${what}`;
 }
 
 /** What the last look at each key says of the acknowledged writes before it. */

@@ -23,7 +23,7 @@ export const test = base.extend('seed', seed);
 function readSeed(text = ''): number {
   if (text === '') return randomInt(1_000_000);
   if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw new ClusterError('E_CONFIG', `CORRAL_SEED=${text}: a whole number is needed`);
+  throw new ClusterError('E_CONFIG', `CORRAL_SEED=${text}: expected a non-negative integer`);
 }
 
 type Place = { readonly testPath?: string; readonly currentTestName?: string };
@@ -37,7 +37,7 @@ function expectation(
   return function (received) {
     // Test runners do not look at types.
     if (!Array.isArray((received as Partial<History> | undefined)?.operations)) {
-      throw new TypeError('this expects a history: what stop() of a workload gives');
+      throw new TypeError('this matcher expects a history, as returned by stop() of a workload');
     }
     const history = fromZero(received);
     const judgement = judge(history);
@@ -61,25 +61,25 @@ function keep(place: Place, judgement: Judgement, history: History): string {
   const repeat = `CORRAL_SEED=${seed} npx vitest run ${file} -t '${name}'`;
   rmSync(folder, { recursive: true, force: true });
   const page = writeFolder(folder, { history, judgement, meta: { seed }, repeat });
-  return `  page    ${page}\n  repeat  ${repeat}`;
+  return `  report     ${page}\n  reproduce  ${repeat}`;
 }
 
 expect.extend({
   toBeLinearizable: expectation('linearizable', (judgement) =>
     judgement.linearizable.kind === 'linearizable' ? undefined : reasonOf(judgement),
   ),
-  toHaveLostNoAcknowledgedWrite: expectation('without lost writes', ({ lost, unread }) => {
+  toHaveLostNoAcknowledgedWrite: expectation('free of lost writes', ({ lost, unread }) => {
     if (lost.length > 0) return describeLost(lost);
-    return unread === 0 ? undefined : `${describeUnread(unread)}; take what stop() gives`;
+    return unread === 0 ? undefined : `${describeUnread(unread)}; use the history that stop() returns`;
   }),
   toHaveWriteGapBelow(received: History, limit: Duration): Answer {
-    const wanted = `never without a write for ${limit}`;
+    const wanted = `free of write gaps of ${limit} or longer`;
     const judged = expectation(wanted, ({ gap }) => {
       if (gap === undefined || gap.milliseconds < milliseconds(limit)) return undefined;
       const during = gap.fault === undefined ? '' : `, during ${gap.fault.text}`;
       const { couldBeQuicker } = received as HistoryOfStore;
       const advice = quickerWay(milliseconds(limit), couldBeQuicker, lostMsMax);
-      return `none was acknowledged for ${Math.round(gap.milliseconds)} ms${during}${advice}`;
+      return `no write was acknowledged for ${Math.round(gap.milliseconds)} ms${during}${advice}`;
     });
     return judged.call(this, received);
   },
@@ -87,11 +87,11 @@ expect.extend({
 
 declare module 'vitest' {
   interface Matchers<T> {
-    /** One order of all requests, true to time, explains every answer. */
+    /** One order of all operations, consistent with real time, explains every response. */
     toBeLinearizable: () => T;
-    /** The last look found every acknowledged write, or what came after it. */
+    /** The final reads found every acknowledged write, or a later write to the same key. */
     toHaveLostNoAcknowledgedWrite: () => T;
-    /** Somebody who wanted to write never waited longer, whoever he asked. */
+    /** While clients were trying to write, the time without an acknowledged write stayed below `limit`. */
     toHaveWriteGapBelow: (limit: Duration) => T;
   }
 }

@@ -20,13 +20,13 @@ export function checkCommand(options: Omit<CommandOptions, 'log'>): void {
   const trouble = troubleOf(word ?? '', options);
   if (trouble === undefined) return;
   const { why, remedy } = (trouble === missing && withBlanks(command, options)) || trouble;
-  const message = `the nemesis "${options.command}" cannot be run: ${why}`;
+  const message = `cannot run the nemesis command "${options.command}": ${why}`;
   throw new ClusterError('E_CONFIG', message, { remedies: [remedy] });
 }
 
 const missing: Trouble = {
-  why: 'it is not there, or no program',
-  remedy: 'name it as a shell finds it: --nemesis ./break.sh, and chmod +x break.sh',
+  why: 'no such command or file',
+  remedy: 'pass an executable as you would type it in a shell: --nemesis ./break.sh (after chmod +x break.sh)',
 };
 
 function troubleOf(
@@ -47,7 +47,7 @@ function troubleOf(
   }
   if (!/^#!.*\r(\n|$)/.test(beginningOf(file))) return undefined;
   return {
-    why: `the first line of ${word} ends with CR (Windows line ends), so its interpreter is not found`,
+    why: `the first line of ${word} ends with CR (Windows line endings), so its interpreter cannot be found`,
     remedy: `sed -i 's/\\r$//' ${shellWord(word)}`,
   };
 }
@@ -64,7 +64,7 @@ function withBlanks(
   if (path === undefined) return undefined;
   const quoted = `${shellWord(path.includes('/') ? path : `./${path}`)}${command.slice(path.length)}`;
   return {
-    why: 'a path with blanks needs quotes inside the value',
+    why: 'a path with spaces needs quotes inside the value',
     remedy: `--nemesis ${/["$`\\!]/.test(quoted) ? shellWord(quoted) : `"${quoted}"`}`,
   };
 }

@@ -24,21 +24,21 @@ export type Choice = {
 export function choose(found: readonly Found[], wanted: ApiName | undefined): Choice {
   const proxy = found.find(({ isProxy }) => isProxy);
   if (proxy !== undefined) {
-    throw refused(`${proxy.url} is a proxy, and not a member`, urlsOf(found));
+    throw refused(`${proxy.url} is a proxy, not a member`, urlsOf(found));
   }
   const api = chooseApi(found, wanted);
   const served = found.map(({ url, apis }) => ({ url, ...(apis[api] as Served) }));
   const [first, ...others] = served;
-  if (first === undefined) throw refused('no endpoint is given', []);
+  if (first === undefined) throw refused('no endpoints were given', []);
   const other = others.find(({ clusterId }) => clusterId !== first.clusterId);
   if (other !== undefined) {
-    const [one, two] = [first, other].map(({ url, clusterId }) => `${url} of ${clusterId}`);
-    throw refused(`the endpoints are members of two clusters: ${one ?? ''}, ${two ?? ''}`, []);
+    const [one, two] = [first, other].map(({ url, clusterId }) => `${url} (cluster ${clusterId})`);
+    throw refused(`the endpoints belong to different clusters: ${one ?? ''}, ${two ?? ''}`, []);
   }
   for (const [i, { memberId, url }] of served.entries()) {
     const same = served.slice(0, i).find((one) => one.memberId === memberId);
     if (same === undefined) continue;
-    throw refused(`${same.url} and ${url} lead to the same member`, urlsOf(found));
+    throw refused(`${same.url} and ${url} are the same member`, urlsOf(found));
   }
   const names = first.members.map(({ name }) => name);
   const nameOf = (id: string, url: string): string => {
@@ -70,10 +70,10 @@ function chooseApi(found: readonly Found[], wanted: ApiName | undefined): ApiNam
     const why = apis[api];
     if (typeof why !== 'string') continue;
     if (typeof apis.v2 === 'string' && isMissing) {
-      const hint = 'is it the port that members have for each other?';
-      throw refused(`${url} (etcd ${version}) serves no API for clients: ${hint}`, []);
+      const hint = 'is this the peer port?';
+      throw refused(`${url} (etcd ${version}) does not serve a client API: ${hint}`, []);
     }
-    throw refused(`${url} (etcd ${version}) cannot be asked by the ${api} API: ${why}`, []);
+    throw refused(`${url} (etcd ${version}) cannot be queried through the ${api} API: ${why}`, []);
   }
   return api;
 }
@@ -92,6 +92,6 @@ function urlsOf(found: readonly Found[]): readonly string[] {
 
 function refused(message: string, urls: readonly string[]): ClusterError {
   const list =
-    urls.length === 0 ? [] : ([`name the members: --endpoints ${urls.join(',')}`] as const);
+    urls.length === 0 ? [] : ([`list the members: --endpoints ${urls.join(',')}`] as const);
   return new ClusterError('E_CONFIG', message, { remedies: list });
 }

@@ -86,7 +86,7 @@ function run(
     };
     child.once('error', (error) => {
       onEnd();
-      const message = `the command cannot be run: ${errorMessage(error)}`;
+      const message = `cannot run the nemesis command: ${errorMessage(error)}`;
       reject(new ClusterError('E_FAILED', message, { cause: error }));
     });
     child.once('exit', (code) => {

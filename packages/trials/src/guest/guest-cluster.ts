@@ -105,7 +105,7 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
       await poll(remove, { clock: systemClock, what: 'the removal', timeoutMs: removalMs });
     } catch (error) {
       if (!(error instanceof PollTimeoutError)) throw error;
-      const message = `the keys below ${this.folder} are still there: ${errorMessage(cause)}`;
+      const message = `could not delete the keys under ${this.folder}: ${errorMessage(cause)}`;
       throw new ClusterError('E_TIMEOUT', message, { cause });
     } finally {
       client.close();
@@ -125,16 +125,16 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
     await this.#observer.look();
     const { unsteady } = this.#observer;
     if (unsteady !== undefined) {
-      const message = `several members answer at ${unsteady.url}: name each of them, and no load balancer`;
+      const message = `several members respond at ${unsteady.url}: list each member in --endpoints instead of a load balancer`;
       throw new ClusterError('E_CONFIG', message);
     }
     await this.waitFor.healthy({ within: leaderMs }).catch(async (error: unknown) => {
       const { state } = await this.#observer.look();
       const code = state === 'no-quorum' ? 'E_NO_QUORUM' : 'E_FAILED';
-      const what = state === 'no-quorum' ? 'has no leader' : 'is not whole';
+      const what = state === 'no-quorum' ? 'has no leader' : 'is not healthy';
       throw new ClusterError(
         code,
-        `the cluster ${what} before the check has begun: ${errorMessage(error)}`,
+        `cannot start the check because the cluster ${what}: ${errorMessage(error)}`,
         { cause: error },
       );
     });
@@ -151,12 +151,12 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
     if (outcome.kind === 'refused') return;
     const isRight = /user|permission|auth|credential/i.test(failure);
     if (outcome.kind === 'unknown' || !isRight) {
-      throw new ClusterError('E_NO_QUORUM', `the cluster takes no write: ${failure}`);
+      throw new ClusterError('E_NO_QUORUM', `the cluster does not accept writes: ${failure}`);
     }
-    throw new ClusterError('E_CONFIG', `no write is allowed below ${this.folder}: ${failure}`, {
+    throw new ClusterError('E_CONFIG', `not permitted to write under ${this.folder}: ${failure}`, {
       remedies: [
-        'set ETCDCTL_USER and ETCDCTL_PASSWORD, or give --user, which asks for the password',
-        'name a folder that the user may write: --prefix /FOLDER',
+        'set ETCDCTL_USER and ETCDCTL_PASSWORD, or pass --user, which prompts for the password',
+        'choose a key prefix that the user can write to: --prefix /PREFIX',
       ],
     });
   }
@@ -183,7 +183,7 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
     const look = (view: ClusterView): Promise<ClusterView | undefined> =>
       compare(view).catch(() => undefined);
     try {
-      return await waits.until('all members to hold the same', look, options);
+      return await waits.until('all members to converge', look, options);
     } catch (error) {
       throw difference ?? error;
     } finally {

@@ -102,7 +102,7 @@ export class Observer {
       // During a fault it is a part of that.
       const isPart = this.#marks.some(({ kind, until }) => kind === 'fault' && until === undefined);
       const kind = isPart ? 'note' : 'fault';
-      one.silence = { at: begun, kind, text: `${one.member.name} does not answer` };
+      one.silence = { at: begun, kind, text: `${one.member.name} is not responding` };
       this.#marks.push(one.silence);
       return;
     }
@@ -119,7 +119,7 @@ export class Observer {
     this.#leader = seen;
     if (last === undefined) return;
     const name = this.#watched.find(({ member }) => member.id === leaderId)?.member.name;
-    const text = `${name ?? leaderId} leads, term ${term}`;
+    const text = `${name ?? leaderId} elected leader, term ${term}`;
     this.#marks.push({ at: systemClock.now(), kind: 'election', text });
   }
 }
@@ -139,7 +139,7 @@ function viewOf(watched: readonly Watched[]): ClusterView {
       return {
         name,
         role: 'central',
-        state: seen === undefined ? `(${url}) does not answer` : 'up',
+        state: seen === undefined ? `(${url}) is not responding` : 'up',
         clientUrls: [url],
         raft: seen === undefined ? null : { role, term: seen.term, applied: seen.applied },
         faults: [],

@@ -110,7 +110,7 @@ export class OwnNemesis {
     const ended = await this.#run('start', variables, limit);
     if (ended.said !== '') mark.text = ended.said;
     const isLate = ended.exitCode === undefined;
-    if (isLate) mark.text += ' (start did not end by itself)';
+    if (isLate) mark.text += ' (start was still running and was terminated)';
     else this.#check('start', ended);
     return { said: mark.text, isLate };
   }
@@ -151,9 +151,9 @@ export class OwnNemesis {
     if (exitCode === 0) return;
     const how =
       exitCode === undefined
-        ? `did not end within ${recoveryMs / 1_000} s`
-        : `ended with ${exitCode}`;
-    const left = action === 'stop' ? '; what it has broken may still be broken' : '';
+        ? `did not exit within ${recoveryMs / 1_000} s`
+        : `exited with ${exitCode}`;
+    const left = action === 'stop' ? '; the fault may still be active' : '';
     const words = said === '' ? '' : `: ${said}`;
     throw new ClusterError(
       'E_FAILED',

@@ -80,7 +80,7 @@ class V2Probe implements Probe {
   async look(): Promise<Seen> {
     const { json } = await this.#get('/debug/vars');
     const raft = json['raft.status'] as Partial<RaftVariables> | undefined;
-    if (typeof raft?.id !== 'string') throw new Error('it tells nothing of its Raft');
+    if (typeof raft?.id !== 'string') throw new Error('/debug/vars contains no Raft status');
     const { id, lead = '0', term = 0, applied = 0 } = raft;
     const leaderId = lead === '0' || lead === '' ? undefined : lead;
     return { memberId: id, leaderId, term, applied };
@@ -89,7 +89,7 @@ class V2Probe implements Probe {
   async cluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }> {
     const { json, headers } = await this.#get('/v2/members');
     const { members } = json as { readonly members?: readonly MemberAnswer[] };
-    if (!Array.isArray(members)) throw new Error('it names no members');
+    if (!Array.isArray(members)) throw new Error('/v2/members contains no member list');
     return {
       id: String(headers['x-etcd-cluster-id'] ?? ''),
       members: (members as readonly MemberAnswer[]).map(({ id, name = '', clientURLs = [] }) => {

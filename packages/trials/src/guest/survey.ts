@@ -36,7 +36,7 @@ export async function survey(
     (why) => `${urls.filter((_, i) => found[i] === why).join(' ')}: ${why}`,
   );
   throw new ClusterError('E_FAILED', silent.join('; '), {
-    remedies: ['correct --endpoints, or leave out members that are down'],
+    remedies: ['correct --endpoints, or omit members that are down'],
   });
 }
 
@@ -81,24 +81,24 @@ async function serves(api: ApiName, url: string, access: StoreAccess): Promise<S
 }
 
 const cures: readonly (readonly [RegExp, string])[] = [
-  [/HTTP request to an HTTPS server/i, 'it speaks TLS: write https://'],
+  [/HTTP request to an HTTPS server/i, 'the server uses TLS: use https://'],
   [
     /wrong version number|packet length too long|before secure TLS/i,
-    'it speaks no TLS: write http://',
+    'the server does not use TLS: use http://',
   ],
   [
     /self.signed certificate|unable to (verify|get)/i,
-    'its certificate is of an authority that is not known here: name the file of that with --cacert',
+    'the server certificate is signed by an unknown authority: pass the CA certificate with --cacert',
   ],
   [
     /certificate required|bad certificate|handshake failure/i,
-    'it wants a certificate of its clients: --cert and --key',
+    'the server requires a client certificate: pass --cert and --key',
   ],
   [/ENOTFOUND|EAI_AGAIN/, 'no such host'],
-  [/dial timed out|EHOSTUNREACH|ENETUNREACH/, 'nothing answers at that address'],
+  [/dial timed out|EHOSTUNREACH|ENETUNREACH/, 'the host is unreachable'],
   [
-    /no answer within/,
-    'it takes connections and answers nothing, as a member does that waits for the others',
+    /no (answer|response) within/,
+    'the server accepts connections but does not respond; it may be a member that is waiting for its peers',
   ],
 ];
 
@@ -110,11 +110,11 @@ export function explainSilence(url: string, said: string): string {
   if (/ECONNREFUSED/.test(said)) {
     const hint =
       port === ''
-        ? `; without a port ${protocol}// means ${defaults[protocol] ?? ''}, and etcd has 2379`
+        ? `; without a port, ${protocol}// uses port ${defaults[protocol] ?? ''}, but etcd usually listens on 2379`
         : '';
-    return `nobody listens there${hint}`;
+    return `connection refused${hint}`;
   }
-  if (/^\d{3} /.test(said)) return `no etcd answers there, but "${said.slice(0, 80)}"`;
+  if (/^\d{3} /.test(said)) return `not an etcd server: the response was "${said.slice(0, 80)}"`;
   return said;
 }
 

@@ -17,9 +17,9 @@ export function quickerWay(
 ): string {
   if (!couldBeQuicker || limitMs >= neededMs) return '';
   return (
-    `. As with etcd, another member leads after up to ${electionMsMax / 1_000} s, and a write that was lost with ` +
-    `the leader fails after ${lostMsMax / 1_000} s; failover: 'quick' in the spec of the cluster ` +
-    '(corral up --failover quick) spares clients most of that'
+    `. As with etcd, electing a new leader takes up to ${electionMsMax / 1_000} s, and a write that was sent to ` +
+    `the failed leader times out after ${lostMsMax / 1_000} s. To avoid most of this wait, set failover: 'quick' ` +
+    'in the cluster spec (corral up --failover quick)'
   );
 }
 

@@ -148,18 +148,18 @@ export function checkMix(mix: Mix, keys: KeyCount): void {
   if (wrong !== undefined) {
     throw new ClusterError(
       'E_CONFIG',
-      `a workload's mix has no "${wrong[0]}"; there are: ${kinds.join(' ')}`,
+      `unknown operation "${wrong[0]}" in the workload's mix; expected one of: ${kinds.join(' ')}`,
     );
   }
   if (!weights.some(([, weight]) => weight > 0) || weights.some(([, weight]) => weight < 0)) {
-    throw new ClusterError('E_CONFIG', 'a workload needs a mix with weights above 0');
+    throw new ClusterError('E_CONFIG', "a workload's mix needs at least one weight above 0, and no negative weights");
   }
   const repeats = weights.find(([kind, weight]) => weight > 0 && !freshKinds.has(kind));
   if (keys !== 'fresh' || repeats === undefined) return;
   throw new ClusterError(
     'E_CONFIG',
-    `with fresh keys each is written once: "${repeats[0]}" has no place in the mix; ` +
-      `set, create, get and localGet have`,
+    `fresh keys are written only once, so the mix cannot contain "${repeats[0]}"; ` +
+      'use set, create, get or localGet',
   );
 }
 

@@ -96,7 +96,7 @@ export class Workload {
 
   /** Sets the clients to work; resolves when the first write was acknowledged. */
   async start(): Promise<void> {
-    if (this.#running !== undefined) throw new ClusterError('E_USAGE', 'this workload has begun');
+    if (this.#running !== undefined) throw new ClusterError('E_USAGE', 'this workload has already been started');
     const addresses = await this.#world.stores();
     this.#names = new Map(addresses.map(({ name, url }) => [url, name]));
     this.#begunAt = systemClock.now();
@@ -129,7 +129,7 @@ export class Workload {
     throw new ClusterError(
       'E_TIMEOUT',
       `only ${this.counts.acknowledged - before} of ${count} writes were acknowledged within ` +
-        `${withinMs} ms; the last failure: ${this.failures.at(-1) ?? 'none'}` +
+        `${withinMs} ms; last error: ${this.failures.at(-1) ?? 'none'}` +
         quickerWay(withinMs, this.#world.couldBeQuicker, lostMsMax),
     );
   }
@@ -178,7 +178,7 @@ export class Workload {
     } catch {
       throw new ClusterError(
         'E_TIMEOUT',
-        `what the workload wrote could not be read within ${withinMs} ms: ${errorMessage(cause)}` +
+        `could not read back the workload's keys within ${withinMs} ms: ${errorMessage(cause)}` +
           quickerWay(withinMs, this.#world.couldBeQuicker, lostMsMax),
         { cause, remedies: ['heal the cluster first'] },
       );

@@ -43,7 +43,7 @@ function readFiles(
     return readClientTls(files, environment);
   } catch (error) {
     if (!(error instanceof CodedError)) throw error;
-    throw new ClusterError('E_CONFIG', `certificates cannot be used: ${error.message}`, {
+    throw new ClusterError('E_CONFIG', `cannot load the TLS certificates: ${error.message}`, {
       cause: error,
     });
   }
@@ -61,13 +61,13 @@ async function logIn(
   if (colon >= 0) return { username: given.slice(0, colon), password: given.slice(colon + 1) };
   if (ask === undefined) {
     throw new UsageError(
-      `--user ${given}: there is no terminal to ask for the password; set ETCDCTL_PASSWORD`,
+      `--user ${given}: cannot prompt for the password without a terminal; set ETCDCTL_PASSWORD`,
     );
   }
-  return { username: given, password: await ask(`Password of ${given}: `, { isSecret: true }) };
+  return { username: given, password: await ask(`Password for ${given}: `, { isSecret: true }) };
 }
 
 function readPrefix(text: string | undefined): string | undefined {
   if (text === undefined || /^(\/[^/\s]+)+\/?$/.test(text)) return text;
-  throw new UsageError(`--prefix ${text}: a folder of the store such as /qa is needed`);
+  throw new UsageError(`--prefix ${text}: expected a key prefix such as /qa`);
 }

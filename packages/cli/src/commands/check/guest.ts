@@ -16,13 +16,13 @@ import type { Asked, CheckFlags, CheckTarget } from './target.js';
 
 /** Options of clusters that are ours, and the reason why they make no sense here. */
 const foreign: readonly (readonly [keyof CheckFlags, string])[] = [
-  ['faults', 'Corral breaks no cluster that is not its own: give your own command by --nemesis'],
-  ['loseQuorum', 'it is for --faults, which breaks clusters of Corral'],
-  ['fresh', 'it boots a cluster of Corral, and --endpoints names one that runs'],
-  ['name', 'it names a cluster of Corral, and --endpoints one that is not'],
-  ['central', 'it is for clusters that a check boots'],
-  ['runtime', 'it is for clusters that a check boots'],
-  ['store', 'it is for clusters that a check boots'],
+  ['faults', 'Corral cannot inject faults into an external cluster; pass your own fault command with --nemesis'],
+  ['loseQuorum', 'this option applies to --faults, which needs a Corral cluster'],
+  ['fresh', 'this option boots a Corral cluster, but --endpoints selects an external cluster'],
+  ['name', 'this option selects a Corral cluster, but --endpoints selects an external cluster'],
+  ['central', 'this option applies only to a cluster that the check boots'],
+  ['runtime', 'this option applies only to a cluster that the check boots'],
+  ['store', 'this option applies only to a cluster that the check boots'],
 ];
 
 export async function guestTarget(
@@ -60,8 +60,8 @@ export async function guestTarget(
         facts = known;
         const heal = nemesis === undefined ? '' : (`${nemesis} stop; ` as const);
         context.onLeave({
-          undoing: `${nemesis === undefined ? '' : 'The last stop is run, '}answers are judged, and the keys of the check removed`,
-          hint: `by hand: ${heal}${removal(known)}`,
+          undoing: `${nemesis === undefined ? 'Checking' : 'Running the final "stop", checking'} the history and deleting the test keys`,
+          hint: `to clean up manually: ${heal}${removal(known)}`,
         });
         if (flags.quiet !== true) tell(context, foretell(known, asked, nemesis));
       });
@@ -86,14 +86,14 @@ function foretell(
 ): string {
   const time = `${asked.timeMs / 1_000} s`;
   const names = members.map(({ name }) => name);
-  const others = unasked.length === 0 ? '' : `; ${listed(unasked)} not among the endpoints`;
+  const others = unasked.length === 0 ? '' : `; not in --endpoints: ${listed(unasked)}`;
   return [
-    `writes only below ${folder}, and removes that at the end`,
+    `writing only under ${folder}; these keys are deleted at the end`,
     `${counted(members.length, 'member')}: ${names.join(' ')}${others} · etcd ${version} · ${api} API`,
     `seed ${asked.seed}`,
     nemesis === undefined
-      ? `clients work for ${time}, ${rate} requests a second, and nothing is broken`
-      : `clients work for ${time}, ${rate} requests a second; "${nemesis} start" and "${nemesis} stop" break and heal`,
+      ? `running the workload for ${time} at ${rate} requests per second, without faults`
+      : `running the workload for ${time} at ${rate} requests per second; "${nemesis} start" injects each fault and "${nemesis} stop" heals it`,
     '',
   ].join('\n');
 }

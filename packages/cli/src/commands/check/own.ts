@@ -43,7 +43,7 @@ export async function ownTarget(
   const wrong = ofOthers.find((option) => flags[option] !== undefined);
   if (wrong !== undefined) {
     throw new UsageError(
-      `--${wrong} is for a cluster that is not of Corral: add --endpoints URL,URL`,
+      `--${wrong} applies only to an external cluster: add --endpoints URL,URL`,
     );
   }
   const faults = readFaults(flags.faults ?? 'kill,partition,pause');
@@ -54,10 +54,10 @@ export async function ownTarget(
   return {
     async run() {
       context.onLeave({
-        undoing: `Faults are healed and answers judged${isFresh ? `, then "${cluster.name}" is removed` : ''}`,
+        undoing: `Healing the faults and checking the history${isFresh ? `, then removing "${cluster.name}"` : ''}`,
         hint: isFresh
-          ? `to remove its cluster: corral down ${cluster.name}`
-          : `faults heal by themselves; at once: corral fault heal --all -n ${cluster.name}`,
+          ? `to remove the cluster: corral down ${cluster.name}`
+          : `the faults heal automatically; to heal them now: corral fault heal --all -n ${cluster.name}`,
       });
       const code = await judgedCode(await cluster.status({ units: false }));
       const options = { ...asked, workload, onProgress: progress.on, signal };
@@ -105,7 +105,7 @@ async function clusterFor(
         (one) => flags[one] !== undefined,
       );
       if (own !== undefined)
-        throw new UsageError(`--${own} is for a cluster of its own: add --fresh`);
+        throw new UsageError(`--${own} applies only to a cluster that the check boots: add --fresh`);
       return { cluster: await openCluster(undefined, flags, context), isFresh: false };
     }
   }
@@ -119,7 +119,7 @@ async function clusterFor(
     const because = why === '' ? '' : ` (${why})`;
     tell(
       context,
-      `a fresh cluster "${name}" of ${counted(central, 'node')} · runtime: ${runtime}${because}\n`,
+      `booting a fresh cluster "${name}" with ${counted(central, 'node')} · runtime: ${runtime}${because}\n`,
     );
   }
   const spec = {
@@ -145,12 +145,12 @@ function foretell(options: {
 }): string {
   const { faults, timeMs } = options;
   const time = `${timeMs / 1_000} s`;
-  if (faults.length === 0) return `clients work for ${time}, and nothing is broken`;
+  if (faults.length === 0) return `running the workload for ${time}, without faults`;
   const first = firstStrikes(faults, timeMs).map(({ kind }) => kind);
-  const begin = `against the leader: ${listed(first)}`;
-  if (first.length === faults.length) return `${begin}; then at random, until ${time} are over`;
+  const begin = `faults on the leader: ${listed(first)}`;
+  if (first.length === faults.length) return `${begin}; then random faults, for ${time} in total`;
   const missing = listed(faults.slice(first.length));
-  return `${begin}; --time ${timeForAllMs(faults) / 1_000}s has room for ${missing} too`;
+  return `${begin}; use --time ${timeForAllMs(faults) / 1_000}s to include ${missing}`;
 }
 
 function readFaults(text: string): readonly StrikeKind[] {

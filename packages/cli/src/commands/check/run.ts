@@ -100,7 +100,7 @@ async function print(
 function factsOf(checked: Checked, seed: number): CheckFacts {
   const { workload, faults, missing, tookMs, equalAfterMs, trouble, repeat, code } = checked;
   const played = Object.entries(faults).map(([kind, times]) => `${kind} ${times}`);
-  const late = missing.length === 0 ? '' : ` (no time for ${listed(missing)})`;
+  const late = missing.length === 0 ? '' : ` (no time left for ${listed(missing)})`;
   return {
     workload: workload.join(','),
     seed,
@@ -121,7 +121,7 @@ function readWorkloads({ workload: list, api: name }: CheckFlags): Pick<Asked, '
   const workload = words.map((word) => oneOf('--workload', word, workloadNames));
   const needy = workload.find((one) => v3Workloads.includes(one));
   if (needy !== undefined && api === 'v2') {
-    throw new UsageError(`--workload ${needy} needs the v3 API: leave out --api v2`);
+    throw new UsageError(`--workload ${needy} needs the v3 API: remove --api v2`);
   }
   return { workload, api: needy === undefined ? api : 'v3' };
 }

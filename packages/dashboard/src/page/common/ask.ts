@@ -20,7 +20,7 @@ export function gone(): Refused {
   const name = standing.value?.status.name ?? 'default';
   return new Refused({
     id: 'E_KEEPER_GONE',
-    message: 'The cluster does not answer: it was stopped or removed.',
+    message: 'The cluster is not responding: it was stopped or removed.',
     remedies: ['corral ls', `corral start ${name}`],
   });
 }

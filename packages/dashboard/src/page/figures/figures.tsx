@@ -20,28 +20,28 @@ export function Figures() {
   const current = last !== undefined && now.value - last.at < freshMs ? last : undefined;
   const delay = current?.writeMs ?? null;
   return (
-    <section class="card figures" aria-label="Figures">
+    <section class="card figures" aria-label="Metrics">
       <Figure
         title="Last failover"
         value={failover === undefined ? undefined : duration(failover.waitedMs ?? 0)}
         more={
           failover === undefined
-            ? 'None was seen yet.'
-            : `Writes waited until ${failover.leader} led: ${momentText(failover.at, now.value)}.`
+            ? 'No failover so far.'
+            : `Writes waited until ${failover.leader} became the leader (${momentText(failover.at, now.value)}).`
         }
       />
       <Figure
         title="Writes per second"
         value={current === undefined ? undefined : rounded(current.writesPerSecond)}
         more={
-          current === undefined ? 'No member has told its number of writes in the last 10 s.' : ''
+          current === undefined ? 'No member has reported its write count in the last 10 s.' : ''
         }
       />
       <Chart colour="accent" valueOf={writesOf} />
       <Figure
-        title="A write takes"
+        title="Median write latency"
         value={delay === null ? undefined : `${rounded(delay.p50)} ms`}
-        more={delay === null ? 'Nobody writes now.' : `99% take at most ${rounded(delay.p99)} ms:`}
+        more={delay === null ? 'No writes at the moment.' : `99th percentile: ${rounded(delay.p99)} ms`}
       />
       {hasDelays.value && <Chart colour="warning" valueOf={delayOf} />}
     </section>

@@ -16,7 +16,7 @@ const durations = [
 export function Lasting() {
   return (
     <label class="lasting">
-      Faults last{' '}
+      Keep faults{' '}
       <select
         value={String(forMs.value ?? '')}
         onChange={({ currentTarget }) => {

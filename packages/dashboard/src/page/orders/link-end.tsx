@@ -21,7 +21,7 @@ export function LinkEnd({ from, to = '' }: LinkEndProps) {
           select(value === '' ? { kind: 'node', name: from } : { kind: 'link', from, to: value });
         }}
       >
-        <option value="">choose a node</option>
+        <option value="">select a node</option>
         {endsOf(standing.value?.status)
           .filter((name) => name !== from)
           .map((name) => (

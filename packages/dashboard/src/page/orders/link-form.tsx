@@ -19,7 +19,7 @@ export function LinkForm({ from, to }: { readonly from: string; readonly to: str
           {from} {oneWay.value ? '→' : '⇄'} {to}
         </h2>
         <p class="aside">link</p>
-        <Button look="quiet" label="Choose nothing" onPress={() => select(null)}>
+        <Button look="quiet" label="Clear selection" onPress={() => select(null)}>
           ✕
         </Button>
       </div>
@@ -56,7 +56,7 @@ function Direction({ from, oneWay }: DirectionProps) {
             checked={oneWay.value === isOneWay}
             onChange={() => (oneWay.value = isOneWay)}
           />
-          {isOneWay ? `only what ${from} sends` : 'both directions'}
+          {isOneWay ? `only traffic from ${from}` : 'both directions'}
         </label>
       ))}
     </fieldset>
@@ -90,7 +90,7 @@ function Slow({ links }: EffectProps) {
           type="number"
           min={0}
           step="any"
-          placeholder="any"
+          placeholder="max"
           value={rateMbit.value}
           onInput={({ currentTarget }) => (rateMbit.value = currentTarget.value)}
         />{' '}

@@ -25,7 +25,7 @@ export function OrderPanel() {
   const chosen = selection.value;
   const node = chosen?.kind === 'node' ? nodes.find(({ name }) => name === chosen.name) : undefined;
   return (
-    <section class="card orders" aria-label="Break and heal">
+    <section class="card orders" aria-label="Inject and heal faults">
       {chosen?.kind === 'link' ? (
         <LinkForm key={chosen.from} from={chosen.from} to={chosen.to} />
       ) : chosen?.name === client && node === undefined ? (
@@ -48,7 +48,7 @@ function LeaderOrders() {
   const outageMs = forMs.value ?? usualOutageMs;
   return (
     <>
-      <h2>Break something</h2>
+      <h2>Inject a fault</h2>
       <div class="buttons">
         <Button
           look="main"
@@ -58,7 +58,7 @@ function LeaderOrders() {
           Kill the leader
         </Button>
         <Button disabled={leader === null} onPress={() => leader !== null && isolate(leader)}>
-          Cut off the leader
+          Isolate the leader
         </Button>
         <Button
           disabled={leader === null}
@@ -68,7 +68,7 @@ function LeaderOrders() {
         </Button>
       </div>
       <p class="aside">
-        Choose a node in the picture, or draw a line from one node to another to break their link.
+        Select a node in the diagram, or drag from one node to another to select their link.
       </p>
     </>
   );
@@ -86,7 +86,7 @@ function NodeOrders({ node }: { readonly node: NodeStatus }) {
       <div class="title">
         <h2>{name}</h2>
         <p class="aside">{condition ?? roleOf(node)}</p>
-        <Button look="quiet" label="Choose nothing" onPress={() => select(null)}>
+        <Button look="quiet" label="Clear selection" onPress={() => select(null)}>
           ✕
         </Button>
       </div>
@@ -99,7 +99,7 @@ function NodeOrders({ node }: { readonly node: NodeStatus }) {
             </Button>
           ))}
         <Button disabled={!isRunning} onPress={() => isolate(name)}>
-          Cut off
+          Isolate
         </Button>
         <Button
           disabled={isBroken !== true}
@@ -137,13 +137,13 @@ function ClientOrders() {
     <>
       <div class="title">
         <h2>{client}</h2>
-        <p class="aside">programs of this machine</p>
-        <Button look="quiet" label="Choose nothing" onPress={() => select(null)}>
+        <p class="aside">applications on this machine</p>
+        <Button look="quiet" label="Clear selection" onPress={() => select(null)}>
           ✕
         </Button>
       </div>
       <div class="buttons">
-        <Button onPress={() => isolate(client)}>Cut off</Button>
+        <Button onPress={() => isolate(client)}>Isolate</Button>
         <Button
           disabled={!isBroken}
           onPress={() => give({ kind: 'heal', target: { node: client } })}
@@ -171,7 +171,7 @@ function LastCommand() {
   const last = steps.value.at(-1);
   const name = standing.value?.status.name;
   if (last === undefined || name === undefined) return null;
-  return <Command title="The same on the command line" text={commandOf(last.order, name)} />;
+  return <Command title="Equivalent command" text={commandOf(last.order, name)} />;
 }
 
 /** More are named by `corral fault ls`, and by the timeline. */
@@ -183,7 +183,7 @@ function FaultList() {
   if (faults.length === 0) return null;
   return (
     <div>
-      <h3>In force</h3>
+      <h3>Active faults</h3>
       <ul class="faults">
         {faults.slice(0, shownMax).map(({ id, spec, until }) => (
           <li key={id}>

@@ -8,7 +8,7 @@ import { standing } from '../common/state.js';
 import { Timeline } from '../timeline/timeline.js';
 
 export function Overview() {
-  if (standing.value === null) return <Empty>Waiting for the first news of the cluster.</Empty>;
+  if (standing.value === null) return <Empty>Waiting for the cluster status.</Empty>;
   return (
     <div class="overview">
       <div class="column">

@@ -12,8 +12,7 @@ export function Discovery() {
   if (found === null) {
     return (
       <Empty>
-        This cluster has no discovery token: its members know each other by the lists in their
-        settings.
+        This cluster has no discovery token: its members are listed statically in their configuration.
       </Empty>
     );
   }
@@ -29,22 +28,21 @@ export function Discovery() {
       </h2>
       {missing.length > 0 && (
         <p class="notice">
-          {missing.join(', ')} {missing.length === 1 ? 'is' : 'are'} missing. A new cluster begins
-          when all seats are taken.
+          {missing.join(', ')} {missing.length === 1 ? 'is' : 'are'} missing. A new cluster starts once all expected members have registered.
         </p>
       )}
       <ErrorLine error={error} />
       <dl class="facts">
         <Fact name="Token">{token}</Fact>
-        <Fact name="Address">{url}</Fact>
+        <Fact name="URL">{url}</Fact>
       </dl>
-      <div class="card scroller" role="region" aria-label="Seats of the token" tabIndex={0}>
+      <div class="card scroller" role="region" aria-label="Registered members" tabIndex={0}>
         <table>
           <thead>
             <tr>
-              <th scope="col">Seat</th>
+              <th scope="col">Slot</th>
               <th scope="col">Member</th>
-              <th scope="col">Address for other members</th>
+              <th scope="col">Peer URL</th>
             </tr>
           </thead>
           <tbody>
@@ -54,7 +52,7 @@ export function Discovery() {
                 <td>{name}</td>
                 <td>
                   {address}
-                  {isLate && ' (came when all seats were taken: a proxy)'}
+                  {isLate && ' (registered after the cluster was full, so it runs as a proxy)'}
                 </td>
               </tr>
             ))}

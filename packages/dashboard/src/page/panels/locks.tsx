@@ -15,8 +15,7 @@ export function Locks() {
       <ErrorLine error={error} />
       {locks.every(({ holders }) => holders.length === 0) && (
         <p class="aside">
-          Machines whose cloud-config has <code>reboot-strategy: etcd-lock</code> take it when an
-          update waits, and reboot one after the other. docs/updates.md shows how.
+          Machines whose cloud-config has <code>reboot-strategy: etcd-lock</code> acquire the reboot lock when an update is pending, so they reboot one after another. See docs/updates.md.
         </p>
       )}
       {locks.map((lock) => (
@@ -34,12 +33,12 @@ function Lock({ group, max, holders, problem }: LockList[number]) {
       {holders.map(({ id, node, since, reason }) => (
         <div key={id}>
           <p>
-            <b>{node ?? 'A machine outside of the cluster'}</b> <code>{id}</code>
+            <b>{node ?? 'A machine outside the cluster'}</b> <code>{id}</code>
             {since !== null && ` for ${restOf(now.value, Date.parse(since))}`}
             {reason !== null && `: ${reason}`}
           </p>
           <Command
-            title="If it will not come back, this releases its lock"
+            title="If the machine will not come back, release its lock with"
             text={release(group, id)}
           />
         </div>
@@ -50,8 +49,8 @@ function Lock({ group, max, holders, problem }: LockList[number]) {
 
 function stateOf(max: number, held: number): string {
   const machines = max === 1 ? 'One machine' : `${max} machines`;
-  if (held === 0) return `Nobody holds the lock. ${machines} may reboot at a time.`;
-  return `${held} of ${max} held${held < max ? '' : ': others wait for their turn'}.`;
+  if (held === 0) return `No machine holds the lock. ${machines} may reboot at a time.`;
+  return `${held} of ${max} reboot slots in use${held < max ? '' : ': other machines must wait'}.`;
 }
 
 /** Any node that runs can release the lock of another. */

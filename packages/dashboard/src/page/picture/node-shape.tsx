@@ -19,9 +19,9 @@ const signs: Readonly<Partial<Record<Condition, string>>> = {
   paused: 'M-2.5-4V4M2.5-4V4',
   stopped: 'M-3-3H3V3H-3Z',
   'cut off': 'M-5 0H-2M2 0H5',
-  'slow to answer': 'M0-4V0H3',
+  'slow to respond': 'M0-4V0H3',
   waiting: 'M0-4V0H3',
-  silent: 'M0-4V1M0 4V4.2',
+  unresponsive: 'M0-4V1M0 4V4.2',
 };
 
 export function NodeShape({ node, place, condition, lag, isSelected }: NodeShapeProps) {
@@ -82,7 +82,7 @@ export function ClientShape({ name, place, isSelected }: ClientShapeProps) {
       transform={`translate(${place.x} ${place.y})`}
       role="option"
       aria-selected={isSelected}
-      aria-label={`${name} programs here`}
+      aria-label={`${name} local apps`}
       data-node={name}
     >
       <rect class="body" x={-28} y={-16} width={56} height={32} rx={16} />
@@ -90,7 +90,7 @@ export function ClientShape({ name, place, isSelected }: ClientShapeProps) {
         {`${name} `}
       </text>
       <text class="state" y={31}>
-        programs here
+        local apps
       </text>
     </g>
   );
@@ -102,6 +102,6 @@ function linesOf(node: NodeStatus, condition: Condition, lag: number | null): re
   const state = condition === 'well' ? roleOf(node) : condition;
   if (role === 'worker' || raft === null) return [state];
   const behind = lag === null || lag === 0 ? '' : ` · ${lag.toLocaleString('en')} behind`;
-  const log = `log ${raft.applied.toLocaleString('en')}${behind}`;
+  const log = `index ${raft.applied.toLocaleString('en')}${behind}`;
   return [`${state} · term ${raft.term}`, log];
 }

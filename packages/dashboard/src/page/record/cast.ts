@@ -49,7 +49,7 @@ function followerBut(variable: string, others: readonly string[]): readonly stri
   if (others.length === 0) return [`const ${variable} = await cluster.resolve('follower');`];
   const names = others.map((other) => `${other}.name`).join(', ');
   return [
-    `const ${variable} = await cluster.waitFor.until('one more follower', ({ nodes }) =>`,
+    `const ${variable} = await cluster.waitFor.until('another follower', ({ nodes }) =>`,
     `  nodes.find(({ name, raft }) => raft?.role === 'follower' && ![${names}].includes(name)),`,
     ');',
   ];

@@ -13,9 +13,9 @@ export function Saved() {
   if (status === undefined || steps.value.length === 0) return null;
   const commands = steps.value.map(({ order }) => commandOf(order, status.name));
   return (
-    <section class="card saved" aria-label="Done by hand">
+    <section class="card saved" aria-label="Recorded actions">
       <div class="title">
-        <h2>Done by hand</h2>
+        <h2>Recorded actions</h2>
         <Copy text={`${commands.join('\n')}\n`}>Copy commands</Copy>
         <Button look="main" onPress={() => (isTest.value = true)}>
           Save as a test
@@ -27,7 +27,7 @@ export function Saved() {
             isTest.value = false;
           }}
         >
-          Forget
+          Clear
         </Button>
       </div>
       <ol class="steps">

@@ -32,7 +32,7 @@ export function testFileOf(status: ClusterStatus, steps: readonly Step[], end: M
     'expect(history).toHaveLostNoAcknowledgedWrite();',
   ];
   const options = `{ timeout: ${grouped(timeoutMs)} }`;
-  return `// Steps that were done by hand to the cluster "${status.name}", while clients write.
+  return `// Replays the actions recorded in the dashboard of the cluster "${status.name}" while a workload runs.
 //
 //     npx vitest run ${testFileName}
 import { expect, test } from 'corral/vitest';
@@ -71,7 +71,7 @@ function stepLines(step: Step, scene: Scene): readonly string[] {
   // A node that is mended is the one that was broken, also where it leads again.
   const binding = cast.bind(touchedBy(step), isMending(order) ? null : before.leader);
   const call = callOf(step, scene);
-  if (call === undefined) return ['// A fault was healed that was not set here.'];
+  if (call === undefined) return ['// Skipped: this step healed a fault that was not injected from the dashboard.'];
   const name = scene.isHealed && step.fault !== null ? `const fault${step.fault} = ` : '';
   const leader = before.leader === null ? undefined : cast.variableOf(before.leader);
   const isLost = isCertain(order) && scene.next.leader !== before.leader;
@@ -105,7 +105,7 @@ function waitLines(
   if (next.state === 'no-quorum' || next.leader === null) {
     if (before.state === 'no-quorum' || !isCertain(order)) return [];
     return [
-      `await cluster.waitFor.until('the loss of the majority', ({ state }) =>`,
+      `await cluster.waitFor.until('the loss of quorum', ({ state }) =>`,
       `  state === 'no-quorum' ? true : undefined,`,
       ');',
     ];

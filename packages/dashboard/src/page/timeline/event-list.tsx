@@ -26,7 +26,7 @@ export function EventList() {
   const listed = all.slice(-listedMax.value).reverse();
   // One that was clicked in the lanes is seen at once, however long ago it was.
   const chosen = all.find(({ id }) => id === chosenEvent.value);
-  if (all.length === 0) return <Empty>Nothing happened in this time.</Empty>;
+  if (all.length === 0) return <Empty>No events in this time range.</Empty>;
   return (
     <>
       <ol class="events">
@@ -37,7 +37,7 @@ export function EventList() {
       </ol>
       {all.length > listed.length && (
         <Button look="quiet" onPress={() => (listedMax.value += page)}>
-          Show more of {all.length}
+          Show more ({all.length} in total)
         </Button>
       )}
     </>
@@ -53,7 +53,7 @@ function Entry({ event }: { readonly event: ClusterEvent }) {
         <p>{titleOf(event)}</p>
         {event.kind === 'election' && <Story election={event} />}
         {firstKept.value.includes(event.id) && (
-          <p class="aside">Some events before this one are not kept any more.</p>
+          <p class="aside">Some events before this one are no longer retained.</p>
         )}
       </div>
     </li>
@@ -72,7 +72,7 @@ function Story({ election }: { readonly election: Election }) {
       {storyOf(election, events.value)}{' '}
       {election.before !== null && (
         <Button look="quiet" onPress={look}>
-          Look closer
+          Zoom to failover
         </Button>
       )}
     </p>

@@ -75,7 +75,7 @@ function leadership(
     const done = events.findLast(({ kind }) => ['fault', 'order', 'node'].includes(kind));
     const from = Math.max(last.from, done === undefined ? 0 : doneAt(done));
     leaders[leaders.length - 1] = { ...last, to: from };
-    gaps.push({ from, to: Infinity, look: 'gap', text: 'writes wait', event: -1 });
+    gaps.push({ from, to: Infinity, look: 'gap', text: 'writes are waiting', event: -1 });
   }
   return { leaders, gaps };
 }
@@ -131,8 +131,8 @@ function stepLanes(events: readonly ClusterEvent[], { from, to }: Stretch): read
 
 function wordOf({ did, about = '' }: ElectionStep): string {
   return {
-    'lost-leader': `lost ${about}`,
-    stood: 'stood',
+    'lost-leader': `lost leader ${about}`,
+    stood: 'campaigned',
     voted: `voted for ${about}`,
     won: 'won',
   }[did];

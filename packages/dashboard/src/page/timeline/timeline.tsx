@@ -78,7 +78,7 @@ function Lanes() {
       class="lanes"
       ref={frame}
       role="group"
-      aria-label="Lanes: arrow keys move, plus and minus zoom, End goes to the present"
+      aria-label="Timeline chart: arrow keys scroll, plus and minus zoom, End jumps to the present"
       tabindex={0}
       onKeyDown={onKeyDown}
       onPointerDown={({ clientX }) => (drag.current = clientX)}
@@ -187,7 +187,7 @@ function Bar({ box, before, behind }: BarProps) {
       transform={`translate(${x} 0)`}
       onClick={() => (chosenEvent.value = item.event)}
     >
-      <title>{count === 1 ? item.text : `${count} events: zoom in to tell them apart`}</title>
+      <title>{count === 1 ? item.text : `${count} events: zoom in to see each one`}</title>
       <rect width={width} height={rowHeight - 6} rx={Math.min(4, width / 2)} />
       {side !== undefined && (
         <text x={textX[side]} y={14} text-anchor={side === 'before' ? 'end' : 'start'}>

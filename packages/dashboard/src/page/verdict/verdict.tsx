@@ -16,7 +16,7 @@ const lastElection = computed(() =>
 export const tabTitle = computed(() => {
   const known = standing.value;
   if (known === null) return 'Corral';
-  const title = lost.value === null ? headlineOf(known, now.value).title : 'No answer';
+  const title = lost.value === null ? headlineOf(known, now.value).title : 'Disconnected';
   return `${title} · ${known.status.name} · Corral`;
 });
 
@@ -27,7 +27,7 @@ export function Verdict() {
   const { status, faults } = known;
   const { title, rest, words } = headlineOf(known, now.value);
   return (
-    <section class="verdict" data-state={status.state} aria-label="Verdict">
+    <section class="verdict" data-state={status.state} aria-label="Cluster health">
       <p role="status">
         <Sign state={status.state} />
         <strong>{title}</strong>
@@ -52,11 +52,11 @@ export function Verdict() {
 /** In place of a verdict that nobody keeps true. */
 function Lost() {
   return (
-    <section class="verdict" data-state="lost" aria-label="Verdict">
+    <section class="verdict" data-state="lost" aria-label="Cluster health">
       <ErrorLine error={lost.value} />
       <p class="aside">
-        {standing.value !== null && 'You see how it was. '}
-        The page goes on asking.
+        {standing.value !== null && 'Showing the last known state. '}
+        Trying to reconnect.
       </p>
     </section>
   );
@@ -64,7 +64,7 @@ function Lost() {
 
 function Leader() {
   const { leader, nodes } = standing.value?.status ?? { leader: null, nodes: [] };
-  if (leader === null) return <p class="leads">Nobody leads</p>;
+  if (leader === null) return <p class="leads">No leader</p>;
   const term = nodes.find(({ name }) => name === leader)?.raft?.term;
   const election = lastElection.value;
   // In whole seconds: it changes once a second.
@@ -73,8 +73,8 @@ function Leader() {
     <p class="leads">
       <b>{leader}</b>{' '}
       {election?.leader === leader && seconds > 0
-        ? `has led for ${duration(seconds * 1_000)}`
-        : 'leads'}
+        ? `has been the leader for ${duration(seconds * 1_000)}`
+        : 'is the leader'}
       {term !== undefined && `, term ${term}`}
     </p>
   );

@@ -10,11 +10,11 @@ export type Condition =
   | 'paused'
   | 'stopped'
   | 'cut off'
-  | 'slow to answer'
+  | 'slow to respond'
   /** It has had no quorum since its start, and serves no client. */
   | 'waiting'
   /** It runs, but does not answer. */
-  | 'silent';
+  | 'unresponsive';
 
 /** Only nodes that are not well. */
 export function conditionsOf(
@@ -40,9 +40,9 @@ function conditionOf(
   // The node itself runs well: the fault keeps all members from voting.
   if (faults.includes('no-leader')) return 'well';
   if (why?.startsWith('cut off') === true) return 'cut off';
-  if (slowToAnswer === true) return 'slow to answer';
+  if (slowToAnswer === true) return 'slow to respond';
   if (waitsForQuorum === true) return 'waiting';
-  return why === undefined ? 'well' : 'silent';
+  return why === undefined ? 'well' : 'unresponsive';
 }
 
 export type Headline = {
@@ -56,7 +56,7 @@ export type Headline = {
 const titles = {
   HEALTHY: 'Healthy',
   DEGRADED: 'Degraded',
-  'SLOW TO ANSWER': 'Slow to answer',
+  'SLOW TO ANSWER': 'Slow to respond',
   'NO QUORUM': 'No quorum',
   STOPPED: 'Stopped',
 } as const;

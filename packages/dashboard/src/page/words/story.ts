@@ -17,7 +17,7 @@ export function storyOf(election: Election, events: readonly ClusterEvent[]): st
     before === null
       ? `${leader} was elected in term ${term}`
       : steps.length === 0
-        ? `${leader} leads since, in term ${term}`
+        ? `${leader} became the leader in term ${term}`
         : '',
     waitedMs === null || before === null ? '' : `Writes waited for ${duration(waitedMs)}`,
   ];
@@ -73,7 +73,7 @@ function lossStory({ before, steps }: Election, cause: ClusterEvent | undefined)
   // "It" is what the sentence before tells of.
   const whom = cause !== undefined && causeStory(cause).startsWith(before) ? 'it' : before;
   const after = cause === undefined ? '' : ` after ${duration(Math.max(0, first.at - cause.at))}`;
-  return `${listed(names)} lost ${whom}${after}`;
+  return `${listed(names)} lost contact with ${whom}${after}`;
 }
 
 /** Each candidate with its voters, by the time of its first attempt. */
@@ -84,14 +84,14 @@ function candidates(steps: readonly ElectionStep[], leader: string): string {
     .map((name) => {
       const attempts = steps.filter(({ did, node }) => did === 'stood' && node === name).length;
       const often = ['', '', ' twice'][attempts] ?? ` ${attempts} times`;
-      if (isContested && name !== leader) return `${name} stood${often} in vain`;
+      if (isContested && name !== leader) return `${name} campaigned${often} and lost`;
       const votes = steps.filter(
         ({ did, node, about }) => did === 'voted' && about === name && node !== name,
       );
       const voters = listed([...new Set(votes.map(({ node }) => node))].sort());
       if (!isContested)
-        return `${name} stood${often}${voters === '' ? '' : ` and ${voters} voted for it`}`;
-      return `${name} stood${often} and won${voters === '' ? '' : ` with ${voters}`}`;
+        return `${name} campaigned${often}${voters === '' ? '' : ` and ${voters} voted for it`}`;
+      return `${name} campaigned${often} and won${voters === '' ? '' : ` with votes from ${voters}`}`;
     })
     .join('; ');
 }

@@ -45,14 +45,14 @@ export function Detail({ item, isGone, count, onChange, onNew }: DetailProps) {
     mode.value = 'read';
   };
   return (
-    <section ref={box} class="key-detail" aria-label="Chosen key">
+    <section ref={box} class="key-detail" aria-label="Selected key">
       <h2>{escapeControls(path)}</h2>
-      {isGone && <p class="notice">It was deleted, or its time was over.</p>}
+      {isGone && <p class="notice">This key was deleted or has expired.</p>}
       <dl class="facts">
-        <Fact name="Created at">{created}</Fact>
-        <Fact name="Modified at">{modified}</Fact>
+        <Fact name="Created index">{created}</Fact>
+        <Fact name="Modified index">{modified}</Fact>
         {endsAt !== undefined && !isGone && (
-          <Fact name="Ends in">
+          <Fact name="Expires in">
             <Rest endsAt={endsAt} />
           </Fact>
         )}
@@ -106,7 +106,7 @@ export function Value({ value }: { readonly value: string }) {
       </pre>
       {text === '' && <p class="aside">The value is empty.</p>}
       {text.length > shownMax && (
-        <p class="aside">This is the beginning: {sizeOf(text.slice(0, shownMax))} of the value.</p>
+        <p class="aside">Showing the first {sizeOf(text.slice(0, shownMax))} of the value.</p>
       )}
     </div>
   );
@@ -123,12 +123,12 @@ function DeleteQuestion({ item, onChange, onDone }: QuestionProps) {
   };
   return (
     <div class="question" role="group" aria-label="Delete">
-      <p>{isFolder ? 'Delete the folder with all that is in it?' : 'Delete the key?'}</p>
+      <p>{isFolder ? 'Delete the directory and everything in it?' : 'Delete the key?'}</p>
       <div class="actions">
         <Button look="danger" onPress={remove} onError={(reason) => (error.value = reason)}>
           {isFolder ? 'Delete all' : 'Delete'}
         </Button>
-        <Button onPress={onDone}>Keep</Button>
+        <Button onPress={onDone}>Cancel</Button>
       </div>
       <ErrorLine error={error.value} />
     </div>

@@ -61,11 +61,11 @@ export function EditKey({ item, isGone, onChange, onDone }: EditProps) {
       {hasChanged ? (
         <div class="notice" role="alert">
           <p>
-            Somebody has changed the key since you began. Its value is now{' '}
+            Another client changed this key while you were editing. Its value is now{' '}
             {item.value === '' ? 'empty' : <code>{previewOf(item.value)}</code>}
           </p>
           <div class="actions">
-            <Button onPress={() => goOnFrom(item.value)}>Take that value</Button>
+            <Button onPress={() => goOnFrom(item.value)}>Use that value</Button>
             <Button onPress={() => goOnFrom(text.value)}>Keep mine</Button>
           </div>
         </div>

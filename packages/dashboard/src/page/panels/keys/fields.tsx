@@ -53,13 +53,13 @@ export function ValueField({ value, onInput }: FieldProps) {
 export function TtlField({ value, onInput }: FieldProps) {
   return (
     <label>
-      Ends after (seconds)
+      TTL (seconds)
       <input
         type="number"
         min={1}
         step={1}
         value={value}
-        placeholder="never"
+        placeholder="none"
         onInput={(event) => onInput(event.currentTarget.value)}
       />
     </label>

@@ -73,7 +73,7 @@ export function V2Keys() {
               }}
             />
           ) : item === undefined ? (
-            <Empty>Choose a key to see its value.</Empty>
+            <Empty>Select a key to see its value.</Empty>
           ) : (
             <Detail
               key={item.path}
@@ -85,7 +85,7 @@ export function V2Keys() {
             />
           )}
           {done.value !== undefined && done.value.path === path && (
-            <Command title="The same on the command line" text={done.value.command} />
+            <Command title="Equivalent command" text={done.value.command} />
           )}
         </div>
       </div>
@@ -100,15 +100,15 @@ function Place() {
   const { problem, storeIndex } = model;
   return (
     <dl class="facts">
-      <Fact name="Store">{asked?.clientUrls[0] ?? 'unknown'}</Fact>
+      <Fact name="Endpoint">{asked?.clientUrls[0] ?? 'unknown'}</Fact>
       <Fact name="API">v2</Fact>
       <Fact name="Index">{storeIndex}</Fact>
-      <Fact name="Changes">
+      <Fact name="Updates">
         {problem.value === null
-          ? 'shown as they happen'
+          ? 'live'
           : problem.value === undefined
             ? '…'
-            : 'not heard of now'}
+            : 'disconnected'}
       </Fact>
     </dl>
   );
@@ -136,8 +136,8 @@ function Tools({ onError, onNew }: ToolsProps) {
       </div>
       {model.withHidden.value && (
         <p class="aside">
-          Names of hidden keys begin with “_”. The store lists them nowhere: you see those of fleet,
-          and each that you go to by its path.
+          Hidden keys have names that start with “_”, and etcd never lists them. This view shows
+          fleet’s hidden keys and any hidden key that you open by its path.
         </p>
       )}
     </>
@@ -163,8 +163,8 @@ function GoTo({ onError }: { readonly onError: (error: unknown) => void }) {
       }}
     >
       <input
-        aria-label="Path of a key"
-        placeholder="/path/of/a/key"
+        aria-label="Key path"
+        placeholder="/path/to/key"
         spellcheck={false}
         autocomplete="off"
         value={path.value}
@@ -182,12 +182,12 @@ async function explained(error: unknown, path: string): Promise<unknown> {
   if (!(error instanceof StoreRefused)) return error;
   switch (error.code) {
     case storeCodes.noKey:
-      return new Error(`The store has no ${path}`);
+      return new Error(`Key not found: ${path}`);
     case storeCodes.exists:
-      return new Error(`The store has ${path} already: choose it to change it`);
+      return new Error(`${path} already exists: select it to edit it`);
     case storeCodes.compareFailed:
       await model.refresh(path);
-      return new Error(`Nothing was done: somebody has changed ${path} since you saw it`);
+      return new Error(`Nothing was changed: another client modified ${path} after it was loaded`);
     default:
       return error;
   }

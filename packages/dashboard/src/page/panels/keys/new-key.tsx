@@ -59,7 +59,7 @@ export function NewKey({ folder, onChange, onDone }: NewKeyProps) {
             checked={isFolder.value}
             onChange={(event) => (isFolder.value = event.currentTarget.checked)}
           />
-          It is a folder
+          Directory
         </label>
         {!isFolder.value && (
           <ValueField value={value.value} onInput={(text) => (value.value = text)} />

@@ -17,7 +17,7 @@ export function Keys() {
       <div class="actions" role="group" aria-label="API">
         {(['v2', 'v3'] as const).map((one) => (
           <Button key={one} pressed={one === api} onPress={() => (chosen.value = one)}>
-            {`Keys of the ${one} API`}
+            {`${one} keyspace`}
           </Button>
         ))}
       </div>

@@ -26,7 +26,7 @@ export class StoreRefused extends Error {
 export const storeCodes = { noKey: 100, compareFailed: 101, exists: 105, eventsGone: 401 } as const;
 
 const withoutV2 =
-  'the store has no v2 API, by which this page reads keys: with ETCDCTL_API=3, etcdctl reads them';
+  'this cluster does not serve the v2 API, which this view needs: use etcdctl with ETCDCTL_API=3 to read its keys';
 
 type StoreProblem = {
   readonly errorCode: number;

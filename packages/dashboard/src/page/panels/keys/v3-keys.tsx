@@ -27,13 +27,13 @@ export function V3Keys() {
     <div class="panel">
       <dl class="facts">
         <Fact name="Revision">{model.revision}</Fact>
-        <Fact name="Changes">
-          {problem.value === null ? 'shown as they happen' : 'not heard of now'}
+        <Fact name="Updates">
+          {problem.value === null ? 'live' : 'disconnected'}
         </Fact>
       </dl>
       <div class="tools">
         <label class="go-to">
-          Keys that begin with
+          Key prefix
           <input
             placeholder="all"
             spellcheck={false}
@@ -50,11 +50,11 @@ export function V3Keys() {
       )}
       {keys.value?.length === 0 && (
         <p class="aside">
-          {prefix.value === '' ? 'The store has no keys yet.' : 'No key begins so.'}
+          {prefix.value === '' ? 'The store has no keys yet.' : 'No keys have this prefix.'}
         </p>
       )}
       {model.hasMore.value && (
-        <p class="aside">These are the first {listedMax}: write more of the name to see others.</p>
+        <p class="aside">Showing the first {listedMax} keys. Enter a longer prefix to see others.</p>
       )}
       <div class="split">
         <select
@@ -72,7 +72,7 @@ export function V3Keys() {
         </select>
         <div class="card stack">
           {chosen.value === undefined ? (
-            <Empty>Choose a key to see its value.</Empty>
+            <Empty>Select a key to see its value.</Empty>
           ) : (
             <Chosen item={chosen.value} isGone={model.isGone.value} />
           )}
@@ -87,12 +87,12 @@ function Chosen({ item, isGone }: { readonly item: V3Key; readonly isGone: boole
   const text = textOf(value ?? '');
   const name = textOf(key);
   return (
-    <section class="key-detail" aria-label="Chosen key">
+    <section class="key-detail" aria-label="Selected key">
       <h2>{nameOf(key)}</h2>
-      {isGone && <p class="notice">It was deleted, or its lease is over.</p>}
+      {isGone && <p class="notice">This key was deleted, or its lease has expired.</p>}
       <dl class="facts">
-        <Fact name="Created at">{created}</Fact>
-        <Fact name="Modified at">{modified}</Fact>
+        <Fact name="Create revision">{created}</Fact>
+        <Fact name="Mod revision">{modified}</Fact>
         <Fact name="Version">{version}</Fact>
         {lease !== undefined && <Fact name="Lease">{lease}</Fact>}
         {value !== undefined && <Fact name="Size">{sizeOfBytes(value.length)}</Fact>}
@@ -100,7 +100,7 @@ function Chosen({ item, isGone }: { readonly item: V3Key; readonly isGone: boole
       {value !== undefined && text !== undefined && <Value value={text} />}
       {value !== undefined && text === undefined && (
         <div class="value">
-          <p class="aside">The value is no text. These are its first bytes:</p>
+          <p class="aside">The value is binary. These are its first bytes:</p>
           <pre tabIndex={0} role="region" aria-label="Value">
             {hexLines(value)}
           </pre>
@@ -108,7 +108,7 @@ function Chosen({ item, isGone }: { readonly item: V3Key; readonly isGone: boole
       )}
       {name !== undefined && (
         <Command
-          title="The same on the command line"
+          title="Equivalent command"
           text={`ETCDCTL_API=3 ${corral('etcdctl', `get ${shellWord(name)}`)}`}
         />
       )}

@@ -106,7 +106,7 @@ async function post(path: string, body: object, signal?: AbortSignal): Promise<R
   }
   if (response.ok) return response;
   const text = await response.text();
-  if (!text.startsWith('{')) throw new Error('the store has no v3 API');
+  if (!text.startsWith('{')) throw new Error('this cluster does not serve the v3 API');
   const problem = JSON.parse(text) as Refusal | { readonly message: string };
   throw 'remedies' in problem ? new Refused(problem) : new Error(problem.message);
 }

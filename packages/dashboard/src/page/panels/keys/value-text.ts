@@ -33,11 +33,11 @@ export function formattedJson(value: string): string | undefined {
 
 /** Why a text field would change the value; undefined where it can be edited. */
 export function whyNotEdited(value: string): string | undefined {
-  if (value.includes('\uFFFD')) return 'It has bytes that are no text.';
+  if (value.includes('\uFFFD')) return 'The value contains binary data and cannot be edited here.';
   if (/(?![\t\n])[\u0000-\u001f]/.test(value.replaceAll('\r\n', '\n'))) {
-    return 'It has control characters, which a text field would lose.';
+    return 'The value contains control characters, which a text field would drop.';
   }
-  return value.length > editedMax ? 'It is too long to edit in a page.' : undefined;
+  return value.length > editedMax ? 'The value is too large to edit here.' : undefined;
 }
 
 /** Text fields have "\n" alone: a value with the line ends of Windows gets them back. */

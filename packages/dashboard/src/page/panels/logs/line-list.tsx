@@ -52,7 +52,7 @@ export function LineList({ lines, filter, isOpen }: ListProps) {
         ref={box}
         class="log-lines"
         role="log"
-        aria-label="Lines"
+        aria-label="Log lines"
         aria-live="off"
         tabIndex={0}
         onScroll={look}
@@ -67,16 +67,16 @@ export function LineList({ lines, filter, isOpen }: ListProps) {
       </div>
       {!isAtEnd.value && (
         <div class="to-end">
-          <Button onPress={toEnd}>To the newest lines</Button>
+          <Button onPress={toEnd}>Jump to the latest lines</Button>
         </div>
       )}
     </div>
   );
 
   function whyEmpty(): string {
-    if (words.length > 0 && lines.value.count > 0) return 'No line has all of these words.';
+    if (words.length > 0 && lines.value.count > 0) return 'No lines contain all of these words.';
     return isOpen
-      ? 'No line in the last ten minutes. New ones appear here.'
+      ? 'No log lines in the last ten minutes. New lines will appear here.'
       : 'Waiting for the logs.';
   }
 }

@@ -24,8 +24,8 @@ export function Logs() {
         <UnitChoice unit={unit} />
         <input
           type="search"
-          aria-label="Only lines with these words"
-          placeholder="Only lines with …"
+          aria-label="Filter lines by words"
+          placeholder="Filter …"
           spellcheck={false}
           value={filter.value}
           onInput={(event) => (filter.value = event.currentTarget.value)}

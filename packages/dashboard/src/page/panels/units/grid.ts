@@ -42,17 +42,17 @@ export function gridOf({ nodes, units }: FleetStatus): readonly UnitRow[] {
   });
 }
 
-/** `3 units: 1 not as wanted, 2 as wanted`. */
+/** `3 units: 1 not in the desired state, 2 in the desired state`. */
 export function summaryOf(rows: readonly UnitRow[]): string {
   const count = (look: Look, words: string): readonly string[] => {
     const found = rows.filter((row) => row.look === look).length;
     return found === 0 ? [] : [`${found} ${words}`];
   };
   const parts = [
-    ...count('bad', 'not as wanted'),
+    ...count('bad', 'not in the desired state'),
     ...count('busy', 'changing'),
-    ...count('good', 'as wanted'),
-    ...count('off', 'not to run'),
+    ...count('good', 'in the desired state'),
+    ...count('off', 'not started'),
   ];
   return `${rows.length} ${rows.length === 1 ? 'unit' : 'units'}: ${parts.join(', ')}`;
 }

@@ -20,7 +20,7 @@ export function Units() {
       <ErrorLine error={error} />
       {rows.length === 0 ? (
         <Empty>
-          fleet runs on {fleet.nodes.join(', ')}, and has no unit yet. To start one:{' '}
+          fleet runs on {fleet.nodes.join(', ')} and has no units yet. To start one:{' '}
           <code>{corral('fleetctl', 'start web.service')}</code>
         </Empty>
       ) : (
@@ -36,9 +36,9 @@ export function Units() {
 function NoFleet() {
   return (
     <Empty>
-      No node runs fleet, which places units on machines. <code>corral up --preset production</code>{' '}
-      boots a cluster with it, and a cloud-config that starts <code>fleet.service</code> brings it
-      to any other. docs/fleet.md shows both.
+      No node runs fleet, the unit scheduler. To boot a cluster with fleet, run{' '}
+      <code>corral up --preset production</code>, or use a cloud-config that starts{' '}
+      <code>fleet.service</code>. See docs/fleet.md.
     </Empty>
   );
 }
@@ -47,12 +47,12 @@ type GridProps = { readonly machines: readonly string[]; readonly rows: readonly
 
 function Grid({ machines, rows }: GridProps) {
   return (
-    <div class="scroller card" role="region" aria-label="Units by machines" tabIndex={0}>
+    <div class="scroller card" role="region" aria-label="Units by machine" tabIndex={0}>
       <table>
         <thead>
           <tr>
             <th scope="col">Unit</th>
-            <th scope="col">Wanted</th>
+            <th scope="col">Desired state</th>
             {machines.map((machine) => (
               <th scope="col" key={machine}>
                 {machine}
@@ -74,7 +74,7 @@ function Grid({ machines, rows }: GridProps) {
                 <tr>
                   <td colSpan={machines.length + 2}>
                     <p class="why">
-                      <State look={look} words="nowhere" />: {why}.{' '}
+                      <State look={look} words="not running" />: {why}.{' '}
                       <code>{corral('fleetctl', `explain ${shellWord(name)}`)}</code>
                     </p>
                   </td>
