@@ -27,19 +27,19 @@ describe('a check where no cluster is', () => {
     const { code, stdout, stderr } = await check(...words);
 
     expect(code, stdout + stderr).toBe(0);
-    expect(stdout).toMatch(/^PASS {2}one order explains every answer, and nothing is lost\n/);
+    expect(stdout).toMatch(/^PASS {2}the history is linearizable, and no acknowledged write was lost\n/);
     expect(stdout).toMatch(/\n acknowledged writes lost +0 of \d+\n linearizable +yes\n/);
     expect(stdout).toMatch(
-      /\n faults +kill \d+, in \d+\.\d s\n members hold the same +after \d+ ms\n/,
+      /\n faults +kill \d+, in \d+\.\d s\n members converged +after \d+ ms\n/,
     );
-    expect(stdout).toMatch(/\n watchers saw each change once yes: \d+ changes, 4 watchers\n/);
-    expect(stdout).toMatch(/\n locks and their leases held {3}yes: [1-9]\d* times?\n/);
+    expect(stdout).toMatch(/\n watchers saw each event once {2}yes: \d+ events, 4 watchers\n/);
+    expect(stdout).toMatch(/\n locks and leases correct {6}yes: [1-9]\d* acquisitions?\n/);
     expect(stdout).toMatch(
       / corral check run --workload watch,lock --faults kill --time 1s --seed 5 --clients 4 --rate 50 .*--fresh --central 3 --runtime process\n/,
     );
-    expect(stderr).toMatch(/a fresh cluster "check-\w{6}" of 3 nodes[^]*\nseed 5\n/);
-    expect(stderr).toMatch(/\nagainst the leader: kill; then at random, until 1 s are over\n/);
-    expect(stderr).toMatch(/ kill +n\d \(leader\) · healthy \d\.\d s after it /);
+    expect(stderr).toMatch(/a fresh cluster "check-\w{6}" with 3 nodes[^]*\nseed 5\n/);
+    expect(stderr).toMatch(/\nfaults on the leader: kill; then random faults, for 1 s in total\n/);
+    expect(stderr).toMatch(/ kill +n\d \(leader\) · healthy \d\.\d s after healing /);
     expect(Cluster.list(home)).toEqual([]);
     expect(readdirSync(join(home, 'corral-check-5')).sort()).toEqual([
       'events.ndjson',
@@ -88,7 +88,7 @@ describe('a check where no cluster is', () => {
     expect(code).toBe(6);
     expect(stdout).toMatch(/^FAIL {2}waited for health\n/);
     expect(stdout).toMatch(/\n linearizable +yes\n/);
-    expect(stdout).toMatch(/\n members hold the same +no\n/);
+    expect(stdout).toMatch(/\n members converged +no\n/);
   });
 });
 
@@ -138,7 +138,7 @@ describe('a check of a cluster that is there', () => {
 
     expect(code, stdout).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass', workload: 'queue', lost: 0 });
-    expect(stderr).toContain('clients work for 1 s, and nothing is broken\n');
+    expect(stderr).toContain('running the workload for 1 s, without faults\n');
     expect(existsSync(join(home, 'corral-check-5-2'))).toBe(true);
   });
 
@@ -150,13 +150,13 @@ describe('a check of a cluster that is there', () => {
     const words = ['--endpoints', url, '--nemesis', 'echo', '--time', '1s', '--out', 'guest'];
     const first = await check(...words);
     const again = await corral(
-      ...(/ repeat +corral (.*)/.exec(first.stdout)?.[1] ?? '').split(' '),
+      ...(/ reproduce +corral (.*)/.exec(first.stdout)?.[1] ?? '').split(' '),
     );
     const after = (await client.keys.get('')).node.nodes.map(({ key }) => key);
     client.close();
 
     expect(first.code, first.stdout + first.stderr).toBe(0);
-    expect(first.stderr).toMatch(/^writes only below \/corral-check-\w{8}, and removes that/);
+    expect(first.stderr).toMatch(/^writing only under \/corral-check-\w{8}; these keys are deleted/);
     expect(first.stdout).toMatch(/\n faults +nemesis 1, in /);
     expect(again.code, again.stdout + again.stderr).toBe(0);
     expect(after).toEqual(before);
@@ -165,8 +165,8 @@ describe('a check of a cluster that is there', () => {
   });
 
   it.each([
-    [['--endpoints', 'a:1', '--faults', 'kill'], 'breaks no cluster that is not its own'],
-    [['--endpoints', 'a:1', '-n', 'one'], 'it names a cluster of Corral'],
+    [['--endpoints', 'a:1', '--faults', 'kill'], 'cannot inject faults into an external cluster'],
+    [['--endpoints', 'a:1', '-n', 'one'], 'this option selects a Corral cluster'],
     [['--nemesis', './break.sh'], 'add --endpoints URL,URL'],
   ])('refuses %j, which make no sense together', async (words, message) => {
     const { code, stderr } = await check(...words);
@@ -195,13 +195,13 @@ describe('a check of a cluster that is there', () => {
     [['--workload', 'set,lock', '--api', 'v2'], 2, '--workload lock needs the v3 API'],
     [['--faults', 'kill,fire'], 2, '--faults fire: there are kill, pause, stop, partition'],
     [['--clients', 'many'], 2, '--clients many: a whole number is needed'],
-    [['--clients', '0'], 8, '0 clients: 1 to 1000 are possible'],
+    [['--clients', '0'], 8, '0 clients: the number must be from 1 to 1000'],
     [['--time', '5ms'], 8, 'a check of 5 ms is too short'],
     [['--faults', 'kill'], 7, '"one" has 1 central node and can lose none'],
-    [['--central', '5'], 2, '--central is for a cluster of its own: add --fresh'],
+    [['--central', '5'], 2, '--central applies only to a cluster that the check boots: add --fresh'],
     [['--faults', 'slow'], 8, '"one" has 1 central node, and slow needs two'],
     [['--faults', 'drop'], 5, 'fault drop is not available here'],
-    [['--out', 'clusters'], 8, 'results need a folder of their own'],
+    [['--out', 'clusters'], 8, 'results need a directory of their own'],
   ])('refuses %j before anything is broken', async (words, exitCode, message) => {
     const { code, stderr } = await check('-n', 'one', ...words);
 

@@ -22,15 +22,15 @@ describe('a fault that comes as JSON', () => {
   });
 
   it.each([
-    ['kill', '"kind", and has nothing'],
-    [{ kind: 'fire' }, '"kind", and has "fire"'],
-    [{ kind: 'kill' }, 'the name of a node as "node", and has nothing'],
-    [{ kind: 'cut', links: [] }, 'as "links", and has []'],
-    [{ kind: 'cut', links: [{ from: 'n1' }] }, 'the name of a node as "to"'],
+    ['kill', /"kind" must be one of .*, but got nothing/],
+    [{ kind: 'fire' }, /"kind" must be one of .*, but got "fire"/],
+    [{ kind: 'kill' }, '"node" must be a node name, but got nothing'],
+    [{ kind: 'cut', links: [] }, /"links" must be .*, but got \[\]/],
+    [{ kind: 'cut', links: [{ from: 'n1' }] }, '"to" must be a node name'],
     [{ kind: 'cut', links: [{ from: 'client', to: 'client' }] }, 'links with two different ends'],
-    [{ kind: 'slow', links, delayMs: -1, jitterMs: 0 }, '0 or more as "delayMs", and has -1'],
-    [{ kind: 'slow', links, delayMs: '80', jitterMs: 0 }, 'as "delayMs", and has "80"'],
-    [{ kind: 'drop', links, lossRatio: 30 }, 'a number from 0 to 1 as "lossRatio", and has 30'],
+    [{ kind: 'slow', links, delayMs: -1, jitterMs: 0 }, '"delayMs" must be a number of 0 or more, but got -1'],
+    [{ kind: 'slow', links, delayMs: '80', jitterMs: 0 }, /"delayMs" must be .*, but got "80"/],
+    [{ kind: 'drop', links, lossRatio: 30 }, '"lossRatio" must be a number from 0 to 1, but got 30'],
   ])('is refused with what is wrong: %j', (fault, message) => {
     expect(() => readFault(fault)).toThrow(message);
   });

@@ -68,7 +68,7 @@ describe('clients of the v3 API', () => {
     await violationOfLocks(load);
 
     expect(reasonOf(judge(await load.stop()))).toMatch(
-      /locks\/\d: client \d+ wrote at revision \d+, and (its key was gone|client \d+ held the lock)/,
+      /locks\/\d: client \d+ wrote at revision \d+, but (its lock key was already deleted|client \d+ had held the lock)/,
     );
   });
 

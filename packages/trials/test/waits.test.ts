@@ -62,7 +62,7 @@ describe('waitFor', () => {
 
   it('names the quick failover where a limit is shorter than an election of etcd', async () => {
     const look = (): Promise<ClusterView> => Promise.resolve(status(null, [node('n1')]));
-    const advice = /now: no-quorum, .* after up to 2 s, .* failover: 'quick' in the spec/;
+    const advice = /current state: no-quorum, .* takes up to 2 s, .* failover: 'quick' in the cluster spec/;
     const slow = new Waits(look, undefined, () => true);
 
     await expect(slow.leader({ within: '10ms' })).rejects.toThrow(advice);
@@ -110,7 +110,7 @@ describe('waitFor', () => {
     await expect(waits.converged({ within: '1s' })).rejects.toMatchObject({
       code: 'E_DIVERGED',
       message: expect.stringMatching(
-        /^members hold different keys at the same index 0: n1 \w{8}, n2 \w{8}$/,
+        /^members have different data at the same index 0: n1 \w{8}, n2 \w{8}$/,
       ) as string,
     });
   });

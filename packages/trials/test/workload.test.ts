@@ -146,9 +146,9 @@ describe('a workload', () => {
 describe('what a workload refuses', () => {
   it.each<readonly [WorkloadOptions, RegExp]>([
     [{ mix: { put: 1 } as object }, /no "put"; there are: set create update cas/],
-    [{ mix: { set: 0 } }, /weights above 0/],
-    [{ mix: { set: 2, get: -1 } }, /weights above 0/],
-    [{ keys: 'fresh', mix: { cas: 1 } }, /each is written once: "cas" has no place in the mix/],
+    [{ mix: { set: 0 } }, /at least one weight above 0, and no negative weights/],
+    [{ mix: { set: 2, get: -1 } }, /at least one weight above 0, and no negative weights/],
+    [{ keys: 'fresh', mix: { cas: 1 } }, /written only once, so the mix cannot contain "cas"/],
   ])('%j', (options, message) => {
     expect(() => new Workload(options, { stores: () => Promise.resolve([]) })).toThrow(message);
   });
@@ -159,7 +159,7 @@ describe('what a workload refuses', () => {
     await expect.poll(() => load.counts.notTaken).toBeGreaterThan(3);
 
     await expect(load.progress(5, 100)).rejects.toThrow(
-      /only 0 of 5 writes were acknowledged within 100 ms; the last failure: .*no leader/,
+      /only 0 of 5 writes were acknowledged within 100 ms; last error: .*no leader/,
     );
   });
 
@@ -169,7 +169,7 @@ describe('what a workload refuses', () => {
 
     await expect(load.stop(200)).rejects.toMatchObject({
       code: 'E_TIMEOUT',
-      message: expect.stringMatching(/could not be read within 200 ms: .*ECONNREFUSED/) as string,
+      message: expect.stringMatching(/could not read back the workload's keys within 200 ms: .*ECONNREFUSED/) as string,
     });
     expect(load.history.operations.length).toBeGreaterThan(0);
   });
@@ -177,6 +177,6 @@ describe('what a workload refuses', () => {
   it('begins once', async () => {
     const { load } = await begin();
 
-    await expect(load.start()).rejects.toThrow(/has begun/);
+    await expect(load.start()).rejects.toThrow(/has already been started/);
   });
 });

@@ -23,7 +23,7 @@ it('reads log lines and maps alike, and judges them', () => {
 
   expect(verdict).toMatchObject({
     kind: 'violation',
-    reason: 'client 0 read and was told "1", but the key was "2" then',
+    reason: 'client 0 read and got "1", but the key was "2" at that point',
   });
   const again = readJepsen(writeJepsen(history));
   expect(again).toEqual(history);
@@ -36,7 +36,7 @@ it('names the line that it does not understand', () => {
     'line 1: unknown operation :pop nil',
   );
   expect(() => readJepsen(['', '{:process 1, :type :ok, :f :read, :value 3}'])).toThrow(
-    'line 2: process 1 was told :ok, and had asked nothing',
+    'line 2: process 1 has a completion (:ok) without an invocation',
   );
 });
 

@@ -40,8 +40,8 @@ describe('checkHistory', () => {
       kind: 'violation',
       key: '/a',
       reason:
-        'client 1 read and was told "a" (index 5), 4.0 ms after ' +
-        'client 0 set "b" and was told index 9',
+        'client 1 read and got "a" (index 5), 4.0 ms after ' +
+        'client 0 set "b" and got index 9',
       before: { value: 'b', modifiedIndex: 9 },
     });
     expect(verdict).toHaveProperty('operations.length', 2);
@@ -63,7 +63,7 @@ describe('checkHistory', () => {
     expect(check([...begin, again(9)])).toMatchObject({ kind: 'violation' });
     expect(
       check([at([0, 1], set('a'), told('a', 5)), at([2, 3], set('b'), made('b', 6, 5))]),
-    ).toEqual(expect.objectContaining({ reason: expect.stringContaining('is a "put"') as string }));
+    ).toEqual(expect.objectContaining({ reason: expect.stringContaining('as "put"') as string }));
   });
 
   it('does not explain an answer by what was written after it', () => {
@@ -76,7 +76,7 @@ describe('checkHistory', () => {
     ]);
 
     expect(verdict).toMatchObject({
-      reason: 'client 1 read and was told "a", but the key was "b" then',
+      reason: 'client 1 read and got "a", but the key was "b" at that point',
     });
     expect(verdict).toHaveProperty('operations.length', 3);
   });
@@ -103,7 +103,7 @@ describe('checkHistory', () => {
 
     const never = check(operations, { committed: () => 'never' });
     expect(check(operations, { committed: () => 7 })).toMatchObject({ kind: 'linearizable' });
-    expect(never).toMatchObject({ reason: '"b" was seen with index 7, and nobody wrote it' });
+    expect(never).toMatchObject({ reason: '"b" was seen with index 7, but no client wrote it' });
     expect(check(operations, { committed: () => 8 })).toMatchObject({ kind: 'violation' });
   });
 
@@ -115,8 +115,8 @@ describe('checkHistory', () => {
     expect(check([...writes, old])).toMatchObject({ kind: 'linearizable' });
     expect(check([...writes, fresh, at([7, 8], plain, told('a', 5), 1)])).toMatchObject({
       reason:
-        'client 1 read without quorum and was told "a" (index 5), which index 9 had replaced, ' +
-        'though the same member had told it index 9',
+        'client 1 read without quorum and got "a" (index 5), which index 9 had overwritten, ' +
+        'although the same member had returned index 9 to this client',
     });
     expect(check([...writes, at([1.2, 1.5], plain, told('b', 9), 1)])).toMatchObject({
       kind: 'violation',
@@ -141,8 +141,8 @@ describe('checkHistory', () => {
     expect(check([write, miss()])).toMatchObject({ kind: 'linearizable' });
     expect(check([write, miss(9)])).toMatchObject({
       reason:
-        'client 1 read without quorum and was told absent, though index 5 had set it, ' +
-        'and the member had come to index 9',
+        'client 1 read without quorum and got absent, although the key was set at index 5 ' +
+        'and the member had reached index 9',
     });
     expect(check([write, at([2], removal, unknown), miss(9)])).toMatchObject({
       kind: 'linearizable',
@@ -159,8 +159,8 @@ describe('checkHistory', () => {
       kind: 'violation',
       key: '/b',
       reason:
-        'client 1 set "x" and was told index 8, 4.0 ms after ' +
-        'client 0 set "a" and was told index 9 on /a',
+        'client 1 set "x" and got index 8, 4.0 ms after ' +
+        'client 0 set "a" and got index 9 on /a',
     });
   });
 
@@ -188,7 +188,7 @@ describe('checkHistory', () => {
     [
       'an answer to another request',
       [at([0, 9], set('a'), told('b', 5))],
-      'a write of "a" was answered with "b"',
+      'a write of "a" returned the value "b"',
     ],
   ])('finds %s', (_name, operations, reason) => {
     expect(check(operations)).toMatchObject({ kind: 'violation', reason });

@@ -44,12 +44,12 @@ describe('checkLocks', () => {
     [
       'a write of a former holder',
       [hold({ heldFrom: 11, lastWrite: 21 }), hold({ createRevision: 11 }), next],
-      'client 1 wrote at revision 21, and client 2 held the lock from 20 on',
+      'client 1 wrote at revision 21, but client 2 had held the lock since revision 20',
     ],
     [
       'a write of a client whose key is gone',
       [hold({ heldFrom: 11, lastWrite: 21, goneFrom: 20 })],
-      'client 1 wrote at revision 21, and its key was gone at 20',
+      'client 1 wrote at revision 21, but its lock key was already deleted at revision 20',
     ],
     [
       'a lease that ended early',
@@ -59,7 +59,7 @@ describe('checkLocks', () => {
     [
       'a lease that did not end',
       [hold({ ...stopped, heldFrom: 11, seenAt: 12_100 })],
-      'client 1 renewed its lease no more, and its key was there 10099 ms after the lease had to end',
+      'client 1 stopped renewing its lease, but its lock key still existed 10099 ms after the lease should have expired',
     ],
   ])('finds %s', (_name, holds, reason) => {
     expect(judge(holds)).toBe(reason);
@@ -70,7 +70,7 @@ describe('checkLocks', () => {
     const fault = { at: 2_000, until: 17_000, kind: 'fault', text: 'cut' } as const;
     const election = { at: 18_100, kind: 'election', text: 'n2 leads' } as const;
 
-    expect(judge([late], [fault])).toMatch(/there 11000 ms after the lease had to end/);
+    expect(judge([late], [fault])).toMatch(/existed 11000 ms after the lease should have expired/);
     expect(judge([late], [fault, election])).toBe('0 on 1');
     expect(judge([late], [{ ...election, at: 30_001 }])).toMatch(/27999 ms after/);
   });

@@ -35,22 +35,22 @@ describe('checkWatch', () => {
     [
       'a change that only another one saw',
       [watcher([changes[0]!, changes[2]!]), watcher(changes, { name: 'w2' })],
-      'watcher w1 missed "2" of /a/y (index 7)',
+      'watcher w1 missed "2" for /a/y (index 7)',
     ],
     [
       'a change that is missing at the end',
       [watcher(changes.slice(0, 2), { until: 9 }), watcher(changes, { name: 'w2' })],
-      'watcher w1 missed the removal of /a/x (index 9)',
+      'watcher w1 missed the deletion of /a/x (index 9)',
     ],
     [
       'watchers that disagree',
       [watcher(changes), watcher([{ index: 7, key: '/a/y', value: '3' }], { name: 'w2' })],
-      'watcher w2 saw "3" of /a/y (index 7), and others "2" of /a/y (index 7)',
+      'watcher w2 saw "3" for /a/y (index 7), but other clients saw "2" for /a/y (index 7)',
     ],
     [
       'a history that was cleared too early',
       [watcher([changes[0]!], { cleared: [{ after: 5, next: 900 }] })],
-      'watcher w1 was told that index 6 is cleared when the store was at 900, 895 changes later',
+      'watcher w1 was told that index 6 was cleared from the event history when the store was at index 900, only 895 changes later',
     ],
   ])('finds %s', (_name, watchers, reason) => {
     expect(checkWatch(watchers)).toMatchObject({ kind: 'violation', reason });
@@ -67,7 +67,7 @@ describe('checkWatch', () => {
 
     expect(judge([watcher(both)])).toMatchObject({ kind: 'complete', changes: 2 });
     expect(judge([watcher(both), half])).toMatchObject({
-      reason: 'watcher w2 missed "1" of /a/x (index 5)',
+      reason: 'watcher w2 missed "1" for /a/x (index 5)',
     });
     expect(judge([watcher([...both, both[1]!])])).toMatchObject({
       reason: 'watcher w1 saw index 5 twice',
@@ -84,7 +84,7 @@ describe('checkWatch', () => {
 
     expect(checkWatch([told(false)], changes)).toMatchObject({ kind: 'complete' });
     expect(checkWatch([told(true)], changes)).toMatchObject({
-      reason: 'watcher w1 was told that index 6 is compacted, and a read still found it',
+      reason: 'watcher w1 was told that index 6 was compacted, but a read at that index still succeeded',
     });
   });
 

@@ -15,7 +15,7 @@ describe('renderHistory', () => {
     expect(page).toContain('Not linearizable: <code>k0</code>');
     expect(page.match(/id="first-error"/g)).toHaveLength(1);
     expect(page).toContain('href="#first-error"');
-    expect(page).toContain('✗ cannot be');
+    expect(page).toContain('✗ violation');
     expect(page).toContain('fault: cut &#60;n1&#62;');
     expect(page.match(/<circle /g)?.length).toBeGreaterThan(5);
     expect(page).toContain('&#34;ghost&#34; (index 9999)');
@@ -53,8 +53,8 @@ describe('renderHistory', () => {
   it('says what the other verdicts mean', () => {
     const undecided = checkHistory(good, { stepsMax: 0 });
 
-    expect(renderHistory(checkHistory(good), good)).toContain('explains all 300 operations');
-    expect(renderHistory(undecided, good)).toContain('This run proves nothing');
+    expect(renderHistory(checkHistory(good), good)).toContain('All 300 operations');
+    expect(renderHistory(undecided, good)).toContain('The result is inconclusive');
   });
 });
 

@@ -26,5 +26,5 @@ it.each([
 
   expect(exitCodeOf(proven, facts)).toBe(exitCode);
   expect(text.split('\n')[0]).toBe(`${word}  b is away`);
-  expect(text).toMatch(new RegExp(`\\n members hold the same +${equal}\\n`));
+  expect(text).toMatch(new RegExp(`\\n members converged +${equal}\\n`));
 });

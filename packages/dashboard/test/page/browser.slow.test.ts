@@ -65,10 +65,10 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
 
     await verdict('Degraded: n1 killed').waitFor();
     await told('n2 leads, term 3').waitFor();
-    await told('n1 was killed. n2 lost it').waitFor();
+    await told('n1 was killed. n2 lost contact with it').waitFor();
     expect(await node('n1').getAttribute('aria-label')).toBe('n1 killed');
     await page
-      .getByRole('group', { name: 'The same on the command line' })
+      .getByRole('group', { name: 'Equivalent command' })
       .getByText('Copy')
       .click();
     await page.getByText('Copied').waitFor();
@@ -114,7 +114,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     await page.mouse.down();
     await node('n3').hover();
     await page.mouse.up();
-    await page.getByLabel('only what n2 sends').check();
+    await page.getByLabel('only traffic from n2').check();
     await button('Cut').click();
 
     await page.getByText('corral fault partition n2 / n3 --one-way -n fake').first().waitFor();
@@ -132,7 +132,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     await button('Refuse').click();
     await verdict('Degraded: client ⇄ n2 refused').waitFor();
     await page.getByLabel('Link from client to').selectOption('');
-    await button('Cut off').click();
+    await button('Isolate').click();
 
     await page.getByText('corral fault isolate client -n fake').first().waitFor();
     await expect.poll(() => page.locator('.broken').count()).toBe(5);
@@ -164,7 +164,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
   it('shows a lost connection, and goes on where it was', async () => {
     const port = Number(new URL(server.url).port);
     await server.close();
-    await page.getByRole('alert').getByText('The cluster does not answer').waitFor();
+    await page.getByRole('alert').getByText('The cluster is not responding').waitFor();
     expect(await verdict('Healthy').count()).toBe(0);
     wrong.splice(0);
     await source.inject({ kind: 'kill', node: 'n1' });
@@ -183,7 +183,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     server = await startDashboard({ source, token: 'new', port });
 
     const alert = page.getByRole('alert');
-    await alert.getByText('has not the token of the cluster').waitFor();
+    await alert.getByText("does not contain the cluster's current token").waitFor();
     expect(await alert.locator('code').allTextContents()).toEqual(['corral open']);
     const asked: string[] = [];
     page.on('request', (request) => asked.push(request.url()));
@@ -208,7 +208,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     await setHidden(false);
 
     await told('remembered').waitFor();
-    await told('Some events before this one are not kept any more.').waitFor();
+    await told('Some events before this one are no longer retained.').waitFor();
     expect(await page.locator('.event').count()).toBe(2);
     await watchersAre(1);
   });

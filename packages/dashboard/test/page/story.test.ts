@@ -42,7 +42,7 @@ describe('a failover', () => {
     );
 
     expect(story(events)).toBe(
-      'n2 was killed. n1 and n3 lost it after 17 ms. n1 stood and n3 voted for it. ' +
+      'n2 was killed. n1 and n3 lost contact with it after 17 ms. n1 campaigned and n3 voted for it. ' +
         'Writes waited for 33 ms.',
     );
   });
@@ -54,7 +54,7 @@ describe('a failover', () => {
       { ...election, id: 2, at: 1_033 },
     ];
 
-    expect(story(events)).toMatch(/^n2 was killed\. n1 and n3 lost it after 17 ms\. /);
+    expect(story(events)).toMatch(/^n2 was killed\. n1 and n3 lost contact with it after 17 ms\. /);
   });
 
   it('names no cause from before the last election', () => {
@@ -64,7 +64,7 @@ describe('a failover', () => {
       [1_033, election],
     );
 
-    expect(story(events)).toMatch(/^n1 and n3 lost n2\. /);
+    expect(story(events)).toMatch(/^n1 and n3 lost contact with n2\. /);
   });
 
   it('tells of several candidates, and of attempts in vain', () => {
@@ -76,14 +76,14 @@ describe('a failover', () => {
     };
 
     expect(story(eventsOf([1_033, contested]))).toBe(
-      'n3 stood in vain; n1 stood twice and won with n3. Writes waited for 33 ms.',
+      'n3 campaigned and lost; n1 campaigned twice and won with votes from n3. Writes waited for 33 ms.',
     );
   });
 
   it('says no more than is known', () => {
     const bare: Happening = { ...election, waitedMs: null, steps: [] };
 
-    expect(story(eventsOf([1_033, bare]))).toBe('n1 leads since, in term 8.');
+    expect(story(eventsOf([1_033, bare]))).toBe('n1 became the leader in term 8.');
     expect(story(eventsOf([1_033, { ...bare, before: null }]))).toBe('n1 was elected in term 8.');
   });
 });
@@ -103,7 +103,7 @@ describe('a fault', () => {
       { kind: 'drop', links: linksBetween(['n1'], ['n3']), lossRatio: 0.3 },
       ...(['n1 ⇄ n3 loses 30%', 'The link between n1 and n3 was made lossy'] as const),
     ],
-    [{ kind: 'discovery' }, 'discovery service gone', 'The discovery service was taken away'],
+    [{ kind: 'discovery' }, 'discovery service down', 'The discovery service was taken down'],
   ])('%j has a name and a story', (spec, title, told) => {
     expect(faultTitle(spec)).toBe(title);
     const [event] = eventsOf([1, { kind: 'fault', fault: 1, spec }]);

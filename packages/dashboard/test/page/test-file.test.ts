@@ -23,7 +23,7 @@ it('breaks the node that leads, whatever its name, and waits as the cluster did'
   const text = testFileOf(statusOf({ central: 3 }), steps, { leader: 'n2', state: 'healthy' });
 
   expect(text).toMatchInlineSnapshot(`
-    "// Steps that were done by hand to the cluster "demo", while clients write.
+    "// Replays the actions recorded in the dashboard of the cluster "demo" while a workload runs.
     //
     //     npx vitest run by-hand.test.ts
     import { expect, test } from 'corral/vitest';
@@ -62,7 +62,7 @@ it('names other nodes by their parts, and workers by name', () => {
   });
 
   expect(text).toMatchInlineSnapshot(`
-    "// Steps that were done by hand to the cluster "demo", while clients write.
+    "// Replays the actions recorded in the dashboard of the cluster "demo" while a workload runs.
     //
     //     npx vitest run by-hand.test.ts
     import { expect, test } from 'corral/vitest';
@@ -74,7 +74,7 @@ it('names other nodes by their parts, and workers by name', () => {
       await load.start();
 
       const follower = await cluster.resolve('follower');
-      const follower2 = await cluster.waitFor.until('one more follower', ({ nodes }) =>
+      const follower2 = await cluster.waitFor.until('another follower', ({ nodes }) =>
         nodes.find(({ name, raft }) => raft?.role === 'follower' && ![follower.name].includes(name)),
       );
       await cluster.partition(follower.name, follower2.name);
@@ -85,7 +85,7 @@ it('names other nodes by their parts, and workers by name', () => {
 
       const leader = await cluster.waitFor.leader();
       await cluster.isolate(leader.name, { forMs: 5_000 });
-      await cluster.waitFor.until('the loss of the majority', ({ state }) =>
+      await cluster.waitFor.until('the loss of quorum', ({ state }) =>
         state === 'no-quorum' ? true : undefined,
       );
 
@@ -107,5 +107,5 @@ it('takes the leader away as long as by hand, and heals no fault that was set el
   const text = testFileOf(statusOf({ central: 3 }), steps, n1Leads);
 
   expect(text).toContain('\n  await cluster.loseLeader({ forMs: 5_000 });\n');
-  expect(text).toContain('\n  // A fault was healed that was not set here.\n');
+  expect(text).toContain('\n  // Skipped: this step healed a fault that was not injected from the dashboard.\n');
 });

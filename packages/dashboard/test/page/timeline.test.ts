@@ -39,14 +39,14 @@ describe('lanes', () => {
   it('show that nobody leads now', () => {
     const [leadership] = lanesOf(events, { inForce: [2], hasLeader: false });
     const gap = leadership?.layers[1]?.at(-1);
-    expect(gap).toMatchObject({ text: 'writes wait', from: 310, to: Infinity });
+    expect(gap).toMatchObject({ text: 'writes are waiting', from: 310, to: Infinity });
   });
 
   it('do not show that writes wait while a node is being stopped', () => {
     const spec = { kind: 'stop', node: 'n2' } as const;
     const stopped = { kind: 'fault', fault: 4, spec, id: 99, at: 400, tookMs: 200 } as const;
     const [leadership] = lanesOf([...events, stopped], { inForce: [4], hasLeader: false });
-    expect(leadership?.layers[1]?.at(-1)).toMatchObject({ text: 'writes wait', from: 600 });
+    expect(leadership?.layers[1]?.at(-1)).toMatchObject({ text: 'writes are waiting', from: 600 });
   });
 
   it('show faults from their beginning to their end, side by side where they overlap', () => {

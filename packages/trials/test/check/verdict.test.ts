@@ -45,15 +45,15 @@ describe('a judgement', () => {
     const undecided = { kind: 'unknown', key: '/a', steps: 9 } as const;
 
     expect(judgement).toMatchObject({ verdict: 'undecided', lost: [], unread: 1 });
-    expect(reasonOf(judgement)).toMatch(/^nobody knows of 1 acknowledged writes? whether/);
-    expect(reasonOf({ ...judgement, linearizable: undecided })).toMatch(/^\/a: no order was found/);
+    expect(reasonOf(judgement)).toMatch(/^1 acknowledged write could not be verified/);
+    expect(reasonOf({ ...judgement, linearizable: undecided })).toMatch(/^\/a: the linearizability search gave up/);
   });
 
   it('does not pass a history in which nothing was written', () => {
     const judgement = judge({ operations: [], marks: [] });
 
     expect(judgement.verdict).toBe('undecided');
-    expect(reasonOf(judgement)).toBe('no write was acknowledged: this proves nothing');
+    expect(reasonOf(judgement)).toBe('no write was acknowledged, so the history proves nothing');
   });
 });
 
@@ -69,7 +69,7 @@ describe('the folder of a check', () => {
 
     expect(read.meta).toEqual({ seed: 7, repeat });
     expect(reasonOf(judge(read.history))).toBe(reasonOf(judgement));
-    expect(readFileSync(page, 'utf8')).toMatch(/Not linearizable.*The whole run/s);
+    expect(readFileSync(page, 'utf8')).toMatch(/Not linearizable.*Timeline of the whole run/s);
     expect(readFileSync(join(folder, 'repro.sh'), 'utf8')).toContain(`\n${repeat}\n`);
     expect(statSync(join(folder, 'repro.sh')).mode & 0o777).toBe(0o755);
     expect(Math.min(...history.operations.map(({ invokedAt }) => invokedAt))).toBe(0);
@@ -105,13 +105,13 @@ describe('the folder of a check', () => {
     checkEmpty(folder);
     writeFileSync(join(folder, 'history.ndjson'), 'x\n');
 
-    expect(() => checkEmpty(folder)).toThrow(/holds history.ndjson and more/);
+    expect(() => checkEmpty(folder)).toThrow(/is not empty \(it contains history.ndjson\)/);
     for (const place of [join(folder, 'history.ndjson/x'), '/proc/x/y']) {
-      expect(() => checkEmpty(place)).toThrow(/no results can be written/);
+      expect(() => checkEmpty(place)).toThrow(/cannot create the results directory/);
     }
     checkEmpty(join(folder, 'a/b'));
     expect(readdirSync(folder)).toEqual(['history.ndjson']);
-    await expect(readFolder(folder)).rejects.toThrow(/history.ndjson is no history: line 1: /);
+    await expect(readFolder(folder)).rejects.toThrow(/history.ndjson is not a valid history: line 1: /);
     await expect(readFolder(`${folder}/none`)).rejects.toThrow(/cannot be read: ENOENT/);
   });
 });

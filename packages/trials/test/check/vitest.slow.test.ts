@@ -28,7 +28,7 @@ describe('expectations', () => {
       expect(messageOf(expected)).toContain('no write was acknowledged');
     }
     expect(messageOf(() => expect(unread).toHaveLostNoAcknowledgedWrite())).toMatch(
-      /nobody knows of \d+ acknowledged writes .*; take what stop\(\) gives\n/,
+      /\d+ acknowledged writes could not be verified.*; use the history that stop\(\) returns\n/,
     );
   });
 
@@ -37,19 +37,19 @@ describe('expectations', () => {
     const history = await historyOf('forgetful');
     const message = messageOf(() => expect(history).toBeLinearizable());
 
-    const [, page = ''] = /\n {2}page {4}(\S+)\n/.exec(message) ?? [];
+    const [, page = ''] = /\n {2}report {5}(\S+)\n/.exec(message) ?? [];
     expect(message).toMatch(/^expected a history that is linearizable, but \/corral-check\/\S+: /);
     expect(message).toMatch(
       new RegExp(
-        `\\n  repeat  CORRAL_SEED=${seed} npx vitest run \\S*vitest.slow.test.ts -t 'expect`,
+        `\\n  reproduce  CORRAL_SEED=${seed} npx vitest run \\S*vitest.slow.test.ts -t 'expect`,
       ),
     );
     expect(readFileSync(page, 'utf8')).toContain('Not linearizable');
     expect(messageOf(() => expect(history).toHaveLostNoAcknowledgedWrite())).toMatch(
-      /without lost writes, but .*acknowledged writes? (is|are) gone.*: \/corral-check\/\S+ = v\d+, index/,
+      /free of lost writes, but .*acknowledged writes? (was|were) lost.*: \/corral-check\/\S+ = v\d+, index/,
     );
     expect(messageOf(() => expect(history).toHaveWriteGapBelow(0))).toMatch(
-      /but none was acknowledged for \d+ ms\n/,
+      /but no write was acknowledged for \d+ ms\n/,
     );
   });
 
@@ -58,7 +58,7 @@ describe('expectations', () => {
     const history = { ...(await historyOf('well')), couldBeQuicker: true };
 
     expect(messageOf(() => expect(history).toHaveWriteGapBelow(0))).toMatch(
-      /none was acknowledged for \d+ ms\. As with etcd, .* failover: 'quick' in the spec/,
+      /no write was acknowledged for \d+ ms\. As with etcd, .* failover: 'quick' in the cluster spec/,
     );
   });
 });

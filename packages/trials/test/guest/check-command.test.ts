@@ -20,7 +20,7 @@ function refusalOf(command: string): string | undefined {
     return undefined;
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    return [error.message.replace(/^.* cannot be run: /, ''), ...error.remedies].join(' | ');
+    return [error.message.replace(/^cannot run the nemesis command ".*": /, ''), ...error.remedies].join(' | ');
   }
 }
 
@@ -36,14 +36,14 @@ it.each([
 });
 
 it.each([
-  ['', 'it is not there, or no program'],
-  ['./none.sh', 'it is not there, or no program'],
-  ['no-such-program', 'it is not there, or no program'],
-  ['./', 'it is not there, or no program'],
+  ['', 'no such command or file'],
+  ['./none.sh', 'no such command or file'],
+  ['no-such-program', 'no such command or file'],
+  ['./', 'no such command or file'],
   ['./my break.sh', `needs quotes inside the value | --nemesis "'./my break.sh'"`],
   ['my break.sh hard', `needs quotes inside the value | --nemesis "'./my break.sh' hard"`],
   ['./plain.sh', './plain.sh is not executable | chmod +x ./plain.sh'],
-  ['./windows.sh', "so its interpreter is not found | sed -i 's/\\r$//'"],
+  ['./windows.sh', "so its interpreter cannot be found | sed -i 's/\\r$//'"],
 ])('%j is refused', (command, reason) => {
   expect(refusalOf(command)).toContain(reason);
 });

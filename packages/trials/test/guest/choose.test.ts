@@ -27,22 +27,22 @@ describe('endpoints', () => {
   });
 
   it.each([
-    ['', 'no endpoint is given'],
-    ['http:/a:2379', '"http:/a:2379" is no endpoint'],
-    ['htp://a:2379', 'is no endpoint'],
-    ['a:99999', 'is no endpoint'],
-    ['http://a:2379/v2', 'something behind its port'],
-    ['a:2379,http://a:2379', 'named twice'],
-    ['http://root:secret@a:2379', '"http://root@a:2379" has a user in it'],
+    ['', 'no endpoints were given'],
+    ['http:/a:2379', '"http:/a:2379" is not a valid endpoint'],
+    ['htp://a:2379', 'is not a valid endpoint'],
+    ['a:99999', 'is not a valid endpoint'],
+    ['http://a:2379/v2', 'must not have a path'],
+    ['a:2379,http://a:2379', 'listed twice'],
+    ['http://root:secret@a:2379', '"http://root@a:2379" contains credentials'],
   ])('"%s" is refused', (text, message) => {
     expect(() => readEndpoints(text, false)).toThrow(message);
   });
 
   it.each([
-    ['http://a', 'connect ECONNREFUSED 10.0.0.1:80', /^nobody listens there; .* etcd has 2379$/],
-    ['http://a:1', 'connect ECONNREFUSED 10.0.0.1:1', /^nobody listens there$/],
+    ['http://a', 'connect ECONNREFUSED 10.0.0.1:80', /^connection refused; .* etcd usually listens on 2379$/],
+    ['http://a:1', 'connect ECONNREFUSED 10.0.0.1:1', /^connection refused$/],
     ['https://a:1', 'self-signed certificate in certificate chain', /--cacert$/],
-    ['http://a:1', '200 <html>', /^no etcd answers there, but "200 <html>"$/],
+    ['http://a:1', '200 <html>', /^not an etcd server: the response was "200 <html>"$/],
   ])('%s: "%s" is explained', (url, said, expected) => {
     expect(explainSilence(url, said)).toMatch(expected);
   });
@@ -66,12 +66,12 @@ describe('the choice', () => {
 
   it.each([
     [[found('a', { isProxy: true })], 'http://a:2379 is a proxy'],
-    [[found('a'), { ...found('a'), url: 'http://x' }], 'lead to the same member'],
+    [[found('a'), { ...found('a'), url: 'http://x' }], 'are the same member'],
     [
       [found('a'), found('b', { apis: { v2: '', v3: served('b', 'two') } })],
-      'members of two clusters: http://a:2379 of one, http://b:2379 of two',
+      'different clusters: http://a:2379 (cluster one), http://b:2379 (cluster two)',
     ],
-    [[found('a', { apis: { v2: 'none', v3: '404' } })], 'serves no API for clients'],
+    [[found('a', { apis: { v2: 'none', v3: '404' } })], 'does not serve a client API'],
   ])('refuses %#', (all, message) => {
     expect(() => choose(all, undefined)).toThrow(ClusterError);
     expect(() => choose(all, undefined)).toThrow(message);

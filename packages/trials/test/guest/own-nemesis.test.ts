@@ -71,7 +71,7 @@ describe('a command of the user', () => {
     const { error, said } = await strikeBy('f() { echo "no $1"; [ "$1" = stop ] || exit 3; }; f');
 
     expect(String(error)).toMatch(
-      /start" ended with 3: no start; the output of .* is in nemesis.log$/,
+      /start" exited with 3: no start; the output of .* is in nemesis.log$/,
     );
     expect(said).toMatch(/\nno start\n# .* stop\nno stop\n$/);
   });
@@ -91,7 +91,7 @@ describe('a command of the user', () => {
     const { error, marks } = await strikeBy(hangs);
 
     expect(error).toBeUndefined();
-    expect(marks[0]?.text).toMatch(/^\d+ \(start did not end by itself\)$/);
+    expect(marks[0]?.text).toMatch(/^\d+ \(start was still running and was terminated\)$/);
     await expect.poll(() => isAlive(parseInt(marks[0]?.text ?? '', 10))).toBe(false);
   });
 });

@@ -59,6 +59,6 @@ describe('the grid of units', () => {
   });
 
   it('is told in one line', () => {
-    expect(summaryOf(rows)).toBe('7 units: 3 not as wanted, 1 changing, 1 as wanted, 2 not to run');
+    expect(summaryOf(rows)).toBe('7 units: 3 not in the desired state, 1 changing, 1 in the desired state, 2 not started');
   });
 });

@@ -63,7 +63,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
   const value = () => page.getByRole('region', { name: 'Value' });
   const field = () => page.getByRole('textbox', { name: 'Value' });
   async function goTo(path: string): Promise<void> {
-    await page.getByRole('textbox', { name: 'Path of a key' }).fill(path);
+    await page.getByRole('textbox', { name: 'Key path' }).fill(path);
     await page.keyboard.press('Enter');
   }
 
@@ -89,12 +89,12 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
     });
     await ask('put', pair('shop/name', 'corner'));
     await ask('put', pair('other', 'x'));
-    await button('Keys of the v3 API').click();
+    await button('v3 keyspace').click();
     const keys = page.getByRole('listbox', { name: 'Keys' });
     const names = () => keys.getByRole('option').allTextContents();
 
     await keys.getByRole('option', { name: 'other' }).waitFor({ state: 'attached' });
-    await page.getByRole('textbox', { name: 'Keys that begin with' }).fill('shop/');
+    await page.getByRole('textbox', { name: 'Key prefix' }).fill('shop/');
     await keys.getByRole('option', { name: 'other' }).waitFor({ state: 'detached' });
     await keys.selectOption({ label: 'shop/name' });
     await value().getByText('corner').waitFor();
@@ -104,7 +104,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
     await keys.getByRole('option', { name: '<b>new</b>' }).waitFor({ state: 'attached' });
     expect(await names()).toEqual(['shop/<b>new</b>', 'shop/name']);
     await ask('deleterange', pair('shop/name', ''));
-    await page.getByText('It was deleted').waitFor();
+    await page.getByText('This key was deleted').waitFor();
     expect(await names()).toEqual(['shop/<b>new</b>']);
   });
 
@@ -142,10 +142,10 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
 
     await page.locator('[role="tree"]:focus').waitFor();
     await button('Delete').press('Enter');
-    await page.locator('button:focus', { hasText: 'Keep' }).waitFor();
+    await page.locator('button:focus', { hasText: 'Cancel' }).waitFor();
     await page.keyboard.press('Shift+Tab');
     await page.keyboard.press('Enter');
-    await page.getByText('It was deleted').waitFor();
+    await page.getByText('This key was deleted').waitFor();
     expect(await valueOf('/app/color')).toBeUndefined();
   });
 
@@ -164,7 +164,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
   it('cuts a long value, and formats JSON on wish', async () => {
     await put('/odd/long', 'x'.repeat(1024 * 1024));
     await goTo('/odd/long');
-    await page.getByText('This is the beginning: 64 KiB').waitFor();
+    await page.getByText('Showing the first 64 KiB').waitFor();
     expect(await button('Edit').isDisabled()).toBe(true);
 
     await put('/odd/json', '{"port":80}');
@@ -190,7 +190,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
     await once(other, 'listening');
     source.useStore(`http://127.0.0.1:${(other.address() as AddressInfo).port}`);
     await page.reload();
-    await page.getByRole('alert').getByText('the store has no v2 API').waitFor();
+    await page.getByRole('alert').getByText('does not serve the v2 API').waitFor();
 
     source.useStore(storeUrl);
     await item('app').waitFor();
@@ -203,7 +203,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panel of keys', () 
     await page.context().setOffline(true);
     // Ends the wait that is under way; the next one finds no server.
     await put('/app/port', '82');
-    await page.getByText('not heard of now').waitFor();
+    await page.getByText('disconnected').waitFor();
     // More than a store keeps for those who were away.
     const names = Array.from({ length: 1_200 }, (_, index) => `key-${index + 1_000}`);
     for (let at = 0; at < names.length; at += 100) {

@@ -99,7 +99,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panels', () => {
         { name: 'db.service', wanted: 'launched', places: [], why: 'no machine has disk=ssd' },
       ],
     };
-    await page.getByRole('heading', { name: '2 units: 1 not as wanted, 1 as wanted' }).waitFor();
+    await page.getByRole('heading', { name: '2 units: 1 not in the desired state, 1 in the desired state' }).waitFor();
 
     const row = page.getByRole('row', { name: /^web.service/ });
     expect(await row.getByRole('cell').allTextContents()).toEqual([
@@ -127,12 +127,12 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panels', () => {
 
   it('show who holds the reboot lock, and the command that releases it', async () => {
     await look('Locks');
-    await page.getByText('Nobody holds the lock').waitFor();
+    await page.getByText('No machine holds the lock').waitFor();
     const id = source.plan.nodes[3]!.machineId;
     const held = JSON.stringify({ semaphore: 0, max: 1, holders: [id] });
     await put('/coreos.com/updateengine/rebootlock/semaphore', held);
 
-    await page.getByText('1 of 1 held').waitFor();
+    await page.getByText('1 of 1 reboot slots in use').waitFor();
     await page.getByText(`corral exec n1 -n fake -- locksmithctl unlock ${id}`).waitFor();
   });
 

@@ -29,10 +29,10 @@ describe('a value', () => {
 
   it('is edited where a text field keeps it', () => {
     expect(whyNotEdited('a\r\nb\n\tc')).toBeUndefined();
-    expect(whyNotEdited('a\uFFFDb')).toMatch('no text');
+    expect(whyNotEdited('a\uFFFDb')).toMatch('binary data');
     expect(whyNotEdited('a\u0000')).toMatch('control');
     expect(whyNotEdited('a\rb')).toMatch('control');
-    expect(whyNotEdited('x'.repeat(editedMax + 1))).toMatch('too long');
+    expect(whyNotEdited('x'.repeat(editedMax + 1))).toMatch('too large');
   });
 
   it('keeps the line ends of Windows', () => {
