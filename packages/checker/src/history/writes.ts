@@ -63,12 +63,12 @@ export function writeGaps(history: History, count = 10): readonly WriteGap[] {
     wanted = Math.min(wanted, attempt.from);
   }
   if (to !== undefined && wanted < Infinity) gaps.push({ from: wanted, to });
+  // Only the longest get a fault: finding it takes a pass over all marks.
   return gaps
-    .map(({ from, to: end }) => {
-      return { from, to: end, milliseconds: end - from, fault: faultOf(history.marks, from, end) };
-    })
+    .map((gap) => ({ ...gap, milliseconds: gap.to - gap.from }))
     .sort((a, b) => b.milliseconds - a.milliseconds)
-    .slice(0, count);
+    .slice(0, count)
+    .map((gap) => ({ ...gap, fault: faultOf(history.marks, gap.from, gap.to) }));
 }
 
 function faultOf(marks: readonly Mark[], from: number, to: number): Mark | undefined {

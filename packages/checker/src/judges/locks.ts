@@ -61,6 +61,8 @@ function judgeAlone(hold: Hold, marks: readonly Mark[]): string | undefined {
     const after = Math.round(goneAt - renewedAt);
     return `lost its lease ${after} ms after a renewal that was granted for ${ttl} ms`;
   }
+  // Marks can only extend the deadline, so a lease that ended in time needs no pass over them.
+  if (seenAt - leftAt - ttl <= graceMs) return undefined;
   const late = seenAt - calmSince(leftAt, seenAt, marks) - ttl;
   if (late <= graceMs) return undefined;
   return `stopped renewing its lease, but its lock key still existed ${Math.round(late)} ms after the lease should have expired`;

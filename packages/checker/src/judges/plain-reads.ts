@@ -4,7 +4,7 @@
 import type { Operation } from '../history/history.js';
 import { describe, toldIndex } from '../history/words.js';
 import type { Problem } from './compile.js';
-import type { Step } from './step.js';
+import type { Seen, Step } from './step.js';
 
 /** What each plain read may not be older than: the newest index that its member had told its client. */
 export function floorsOf(operations: readonly Operation[]): ReadonlyMap<Operation, number> {
@@ -35,7 +35,7 @@ export function judgePlainRead(
   }
   const shown = outcome.kind === 'ok' ? (outcome.node?.modifiedIndex ?? 0) : 0;
   if (shown === 0) return judgeAbsence(read, Math.max(floor, index), index > 0, problem);
-  const next = seen.find((version) => version.index > shown);
+  const next = seen[countUpTo(seen, shown)];
   if (next === undefined || next.index > Math.max(floor, index)) return undefined;
   return (
     `${describe(read)}, which index ${next.index} had overwritten, ` +
@@ -50,7 +50,7 @@ function judgeAbsence(
   exactly: boolean,
   { seen, steps, open }: Problem,
 ): string | undefined {
-  const newest = seen.findLast((version) => version.index <= told);
+  const newest = seen[countUpTo(seen, told) - 1];
   if (newest === undefined || newest.removed) return undefined;
   if (!exactly && seen.some((version) => version.index > told && version.removed)) return undefined;
   // A removal whose index nobody told may have come behind it.
@@ -62,6 +62,17 @@ function judgeAbsence(
     `${describe(read)}, although the key was set at index ${newest.index} ` +
     `and the member had reached index ${told}`
   );
+}
+
+/** How many versions have at most `index`. A binary search, because it runs for every plain read. */
+function countUpTo(seen: readonly Seen[], index: number): number {
+  let [low, high] = [0, seen.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((seen[middle]?.index ?? 0) <= index) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 export function isPlainRead({ action, outcome }: Operation): boolean {

@@ -85,10 +85,16 @@ function checkWhole(
     return violation(watcher, after + 1, `${reason}, only ${next - after} changes later`);
   }
   const seen = new Set(changes.map(idOf));
+  // `all` is sorted by index, so one pass over the cleared ranges is enough. The next one is last.
+  const ranges = cleared.toSorted((a, b) => b.after - a.after);
+  let clearedBelow = -Infinity;
   for (const change of all) {
     if (change.index < from || change.index > until || seen.has(idOf(change))) continue;
     if (!isWatched(watcher, change.key)) continue;
-    if (cleared.some(({ after, next }) => change.index > after && change.index < next)) continue;
+    while ((ranges.at(-1)?.after ?? Infinity) < change.index) {
+      clearedBelow = Math.max(clearedBelow, ranges.pop()?.next ?? -Infinity);
+    }
+    if (change.index < clearedBelow) continue;
     return violation(watcher, change.index, `missed ${inWords(change)}`);
   }
   return undefined;
