@@ -8,6 +8,7 @@ import fastify from 'fastify';
 import type { FastifyInstance } from 'fastify';
 import { failNextRoutes } from './fail-next.js';
 import { guard, takeEmptyBodies } from './guard.js';
+import { bodyBytesMax } from './refusals.js';
 import type { Source } from './source.js';
 
 /** Gives the address in place of `page`, which is that of the cluster's page. */
@@ -19,7 +20,11 @@ export async function startFailNextFront(options: {
   const { requests, kinds } = options;
   const page = new URL(options.page);
   const token = page.pathname.replaceAll('/', '');
-  const settings = { schemaController: schemaless, forceCloseConnections: true };
+  const settings = {
+    schemaController: schemaless,
+    forceCloseConnections: true,
+    bodyLimit: bodyBytesMax,
+  };
   const app = fastify(settings) as unknown as FastifyInstance;
   guard(app, { token });
   takeEmptyBodies(app);

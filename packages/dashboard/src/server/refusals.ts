@@ -1,8 +1,11 @@
 // Errors as answers: the status that fits, and a body that a person can read.
-import { ClusterError, errorMessage } from '@corral/kit';
+import { ClusterError, describeLimit, errorMessage } from '@corral/kit';
 import type { ClusterErrorCode, Remedy } from '@corral/kit';
 import type { FastifyError, FastifyReply } from 'fastify';
 import type { Refusal } from './wire.js';
+
+/** For JSON bodies. Requests for keys are streamed to a member, which has its own limit. */
+export const bodyBytesMax = 2 * 1024 * 1024;
 
 const statuses: Partial<Readonly<Record<ClusterErrorCode, number>>> = {
   E_USAGE: 400,
@@ -26,7 +29,11 @@ export function refusalOf(error: unknown): { readonly status: number; readonly r
   // From the framework: the body is too large, or no JSON.
   const { statusCode: status = 500 } = error as Partial<FastifyError>;
   const id = status < 500 ? 'E_USAGE' : 'E_FAILED';
-  return { status, refusal: { id, message: errorMessage(error), remedies: [] } };
+  const message =
+    status === 413
+      ? `the request body is larger than the limit of ${describeLimit(bodyBytesMax)}`
+      : errorMessage(error);
+  return { status, refusal: { id, message, remedies: [] } };
 }
 
 export function refuse(reply: FastifyReply, error: unknown): FastifyReply {

@@ -15,6 +15,7 @@ import { newsRoutes } from './news.js';
 import { openapiRoutes } from './openapi.js';
 import { orderRoutes } from './orders.js';
 import { panelRoutes } from './panels.js';
+import { bodyBytesMax } from './refusals.js';
 import type { Source } from './source.js';
 
 export type DashboardOptions = {
@@ -33,9 +34,6 @@ export type RunningDashboard = {
   readonly url: string;
   close(): Promise<void>;
 };
-
-/** An order, or the value of a key. */
-const bodyBytesMax = 2 * 1024 * 1024;
 
 // The page shows the validator within itself.
 const policy = pagePolicy(page, ["frame-src 'self'"]);

@@ -1,8 +1,9 @@
 // The paths by which a test lets the next request of its program fail.
 import { ask } from '@corral/kit/testing';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startDashboard } from '../../src/index.js';
 import type { RunningDashboard } from '../../src/index.js';
+import { startFailNextFront } from '../../src/server/fail-next-front.js';
 import { FakeSource } from '../support/fake-source.js';
 
 const source = new FakeSource();
@@ -54,6 +55,25 @@ it.each([
   ['/1?waitMs=600001', 400],
 ])('fail-next%s has the status %i', async (rest, status) => {
   expect((await call('GET', rest))[0]).toBe(status);
+});
+
+it('a body above the limit is rejected with the limit, at both addresses of the API', async () => {
+  const { requests } = source;
+  const front = await startFailNextFront({ page: server.url, requests, kinds: ['answer-lost'] });
+  onTestFinished(() => front.close());
+  const post = async (url: string, length: number): Promise<unknown> => {
+    const body = '{}'.padEnd(length);
+    const response = await ask(`${url}api/v1/fail-next`, { method: 'POST', headers, body });
+    return [response.status, JSON.parse(response.body)];
+  };
+
+  for (const { url } of [server, front]) {
+    expect(await post(url, 2 * 1024 * 1024)).toMatchObject([400, { id: 'E_CONFIG' }]);
+    expect(await post(url, 2 * 1024 * 1024 + 1)).toMatchObject([
+      413,
+      { message: 'the request body is larger than the limit of 2 MiB' },
+    ]);
+  }
 });
 
 it('takes a POST without a body whatever its content type says, as Go sends it', async () => {

@@ -2,7 +2,6 @@
 // command that repeats it.
 import {
   closeSync,
-  createReadStream,
   existsSync,
   mkdirSync,
   openSync,
@@ -12,14 +11,17 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { createInterface } from 'node:readline';
 import { HistoryFormatError, HistoryReader, renderHistory, writeHistory } from '@corral/checker';
 import type { History, HistoryFile, Meta } from '@corral/checker';
 import { ClusterError, errorMessage } from '@corral/kit';
+import { readLines } from './lines.js';
 import type { Judgement } from './verdict.js';
 
 const pageName = 'timeline.html';
 const historyName = 'history.ndjson';
+
+/** The whole history is checked in memory. A line can contain two of etcd's largest values. */
+const historyLimits = { bytesMax: 2 * 1024 ** 3, lineBytesMax: 16 * 1024 ** 2 };
 
 /** Lines that go to the disk at once. */
 const chunkLines = 5_000;
@@ -35,10 +37,14 @@ export function checkEmpty(folder: string): void {
     names = readdirSync(folder);
     if (missing !== undefined) rmSync(missing, { recursive: true });
   } catch (error) {
-    throw new ClusterError('E_CONFIG', `cannot create the results directory: ${errorMessage(error)}`, {
-      cause: error,
-      remedies: ['choose a directory that can be created: --out DIR'],
-    });
+    throw new ClusterError(
+      'E_CONFIG',
+      `cannot create the results directory: ${errorMessage(error)}`,
+      {
+        cause: error,
+        remedies: ['choose a directory that can be created: --out DIR'],
+      },
+    );
   }
   if (names.length === 0) return;
   throw new ClusterError(
@@ -90,14 +96,13 @@ export async function readFolder(folder: string): Promise<HistoryFile> {
   const path = join(folder, historyName);
   const reader = new HistoryReader();
   try {
-    const lines = createInterface({ input: createReadStream(path), crlfDelay: Infinity });
-    for await (const line of lines) reader.add(line);
+    await readLines(path, historyLimits, (line) => reader.add(line));
     return reader.finish();
   } catch (error) {
     const what = error instanceof HistoryFormatError ? 'is not a valid history' : 'cannot be read';
     throw new ClusterError('E_CONFIG', `${path} ${what}: ${errorMessage(error)}`, {
       cause: error,
-      remedies: ['pass the results directory of a check'],
+      remedies: ['use the results directory of a check'],
     });
   }
 }

@@ -1,0 +1,63 @@
+// Reading a history file line by line, within limits.
+import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { readFolder } from '../../src/check/folder.js';
+import { readLines } from '../../src/check/lines.js';
+
+function directoryWith(history: string): { readonly directory: string; readonly file: string } {
+  const directory = mkdtempSync(join(tmpdir(), 'corral-lines-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const file = join(directory, 'history.ndjson');
+  writeFileSync(file, history);
+  return { directory, file };
+}
+
+describe('readFolder', () => {
+  it('rejects a file above the limit before it parses a line', async () => {
+    const { directory, file } = directoryWith('not JSON\n');
+    truncateSync(file, 2 * 1024 ** 3 + 1);
+
+    await expect(readFolder(directory)).rejects.toMatchObject({
+      code: 'E_CONFIG',
+      message: `${file} cannot be read: larger than the limit of 2 GiB`,
+    });
+  });
+
+  it('rejects a line above the limit', async () => {
+    const { directory, file } = directoryWith('\n');
+    truncateSync(file, 16 * 1024 ** 2 + 2);
+
+    await expect(readFolder(directory)).rejects.toMatchObject({
+      code: 'E_CONFIG',
+      message: `${file} is not a valid history: line 2: longer than the limit of 16 MiB`,
+    });
+  });
+
+  it('accepts Windows line endings', async () => {
+    const { directory } = directoryWith('{"kind":"meta","format":"corral-history/1"}\r\n\r\n');
+
+    expect((await readFolder(directory)).history.operations).toEqual([]);
+  });
+});
+
+describe('readLines', () => {
+  it('joins lines and characters that span chunks, up to exactly the limits', async () => {
+    const expected = ['a', '€'.repeat(50_000), '', 'no line ending'];
+    const text = expected.join('\n');
+    const limits = { bytesMax: Buffer.byteLength(text), lineBytesMax: 150_000 };
+    const lines: string[] = [];
+
+    await readLines(directoryWith(text).file, limits, (line) => lines.push(line));
+
+    expect(lines).toEqual(expected);
+  });
+
+  it.each([
+    [{ bytesMax: 2 ** 20, lineBytesMax: 2 ** 21 }, 'larger than the limit of 1 MiB'],
+    [{ bytesMax: 2 ** 21, lineBytesMax: 2 ** 20 }, 'line 1: longer than the limit of 1 MiB'],
+  ])('stops reading an endless file at %j', async (limits, message) => {
+    await expect(readLines('/dev/zero', limits, () => undefined)).rejects.toThrow(message);
+  });
+});
