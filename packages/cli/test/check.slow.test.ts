@@ -27,11 +27,11 @@ describe('a check where no cluster is', () => {
     const { code, stdout, stderr } = await check(...words);
 
     expect(code, stdout + stderr).toBe(0);
-    expect(stdout).toMatch(/^PASS {2}the history is linearizable, and no acknowledged write was lost\n/);
-    expect(stdout).toMatch(/\n acknowledged writes lost +0 of \d+\n linearizable +yes\n/);
     expect(stdout).toMatch(
-      /\n faults +kill \d+, in \d+\.\d s\n members converged +after \d+ ms\n/,
+      /^PASS {2}the history is linearizable, and no acknowledged write was lost\n/,
     );
+    expect(stdout).toMatch(/\n acknowledged writes lost +0 of \d+\n linearizable +yes\n/);
+    expect(stdout).toMatch(/\n faults +kill \d+, in \d+\.\d s\n members converged +after \d+ ms\n/);
     expect(stdout).toMatch(/\n watchers saw each event once {2}yes: \d+ events, 4 watchers\n/);
     expect(stdout).toMatch(/\n locks and leases correct {6}yes: [1-9]\d* acquisitions?\n/);
     expect(stdout).toMatch(
@@ -156,7 +156,9 @@ describe('a check of a cluster that is there', () => {
     client.close();
 
     expect(first.code, first.stdout + first.stderr).toBe(0);
-    expect(first.stderr).toMatch(/^writing only under \/corral-check-\w{8}; these keys are deleted/);
+    expect(first.stderr).toMatch(
+      /^writing only under \/corral-check-\w{8}; these keys are deleted/,
+    );
     expect(first.stdout).toMatch(/\n faults +nemesis 1, in /);
     expect(again.code, again.stdout + again.stderr).toBe(0);
     expect(after).toEqual(before);
@@ -198,7 +200,11 @@ describe('a check of a cluster that is there', () => {
     [['--clients', '0'], 8, '0 clients: the number must be from 1 to 1000'],
     [['--time', '5ms'], 8, 'a check of 5 ms is too short'],
     [['--faults', 'kill'], 7, '"one" has 1 central node and can lose none'],
-    [['--central', '5'], 2, '--central applies only to a cluster that the check boots: add --fresh'],
+    [
+      ['--central', '5'],
+      2,
+      '--central applies only to a cluster that the check boots: add --fresh',
+    ],
     [['--faults', 'slow'], 8, '"one" has 1 central node, and slow needs two'],
     [['--faults', 'drop'], 5, 'fault drop is not available here'],
     [['--out', 'clusters'], 8, 'results need a directory of their own'],

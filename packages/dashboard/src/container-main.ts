@@ -14,7 +14,8 @@ async function main(environment: NodeJS.ProcessEnv): Promise<void> {
   // As the first process it would ignore them.
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => process.exit(0));
   const { CORRAL_TOKEN: token = randomBytes(16).toString('base64url') } = environment;
-  if (!/^[\w-]+$/.test(token)) throw new Error('CORRAL_TOKEN may contain only letters, digits, - and _');
+  if (!/^[\w-]+$/.test(token))
+    throw new Error('CORRAL_TOKEN may contain only letters, digits, - and _');
   const { CORRAL_HOST: host = 'localhost', CORRAL_FROM: from } = environment;
   const openDoors = ports.map((port) => ({ host, port }));
   const { cluster } = await Cluster.ensure({
@@ -40,7 +41,7 @@ async function main(environment: NodeJS.ProcessEnv): Promise<void> {
   const options = { source: cluster, token, environment, hasAnyName: true };
   await startDashboard({ ...options, host: '0.0.0.0', port: pagePort });
   console.log(`store  ${openDoors.map(({ port }) => `http://${host}:${port}`).join()}`);
-  console.log(`page   http://${host}:${pagePort}/${token}/`);
+  console.log(`ui     http://${host}:${pagePort}/${token}/`);
   console.log('Ready');
 }
 

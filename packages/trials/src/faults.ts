@@ -127,14 +127,24 @@ type Measure = {
 /** The fields that tell how much of a fault there is: numbers of 0 or more. */
 export const measures: Readonly<Record<MeasureName, Measure>> = {
   delayMs: { flag: 'delay', value: 'duration', help: 'latency to add' },
-  jitterMs: { flag: 'jitter', value: 'duration', help: 'maximum random latency to add on top of --delay' },
+  jitterMs: {
+    flag: 'jitter',
+    value: 'duration',
+    help: 'maximum random latency to add on top of --delay',
+  },
   bytesPerSecond: {
     flag: 'rate',
     value: 'rate',
     help: 'bandwidth limit, such as 1mbit',
     isOptional: true,
   },
-  lossRatio: { flag: 'loss', value: 'percent', help: 'percentage of packets to drop', usual: '30%', max: 1 },
+  lossRatio: {
+    flag: 'loss',
+    value: 'percent',
+    help: 'percentage of packets to drop',
+    usual: '30%',
+    max: 1,
+  },
 };
 
 /**

@@ -61,7 +61,10 @@ function amount(fields: Fields, name: keyof typeof measures): number {
 
 function refused(name: string, needed: string, value: unknown): ClusterError {
   const found = value === undefined ? 'nothing' : JSON.stringify(value).slice(0, 100);
-  return new ClusterError('E_CONFIG', `invalid fault: "${name}" must be ${needed}, but got ${found}`);
+  return new ClusterError(
+    'E_CONFIG',
+    `invalid fault: "${name}" must be ${needed}, but got ${found}`,
+  );
 }
 
 function isFields(value: unknown): value is Fields {

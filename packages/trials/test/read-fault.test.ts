@@ -28,9 +28,15 @@ describe('a fault that comes as JSON', () => {
     [{ kind: 'cut', links: [] }, /"links" must be .*, but got \[\]/],
     [{ kind: 'cut', links: [{ from: 'n1' }] }, '"to" must be a node name'],
     [{ kind: 'cut', links: [{ from: 'client', to: 'client' }] }, 'links with two different ends'],
-    [{ kind: 'slow', links, delayMs: -1, jitterMs: 0 }, '"delayMs" must be a number of 0 or more, but got -1'],
+    [
+      { kind: 'slow', links, delayMs: -1, jitterMs: 0 },
+      '"delayMs" must be a number of 0 or more, but got -1',
+    ],
     [{ kind: 'slow', links, delayMs: '80', jitterMs: 0 }, /"delayMs" must be .*, but got "80"/],
-    [{ kind: 'drop', links, lossRatio: 30 }, '"lossRatio" must be a number from 0 to 1, but got 30'],
+    [
+      { kind: 'drop', links, lossRatio: 30 },
+      '"lossRatio" must be a number from 0 to 1, but got 30',
+    ],
   ])('is refused with what is wrong: %j', (fault, message) => {
     expect(() => readFault(fault)).toThrow(message);
   });

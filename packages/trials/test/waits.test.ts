@@ -62,7 +62,8 @@ describe('waitFor', () => {
 
   it('names the quick failover where a limit is shorter than an election of etcd', async () => {
     const look = (): Promise<ClusterView> => Promise.resolve(status(null, [node('n1')]));
-    const advice = /current state: no-quorum, .* takes up to 2 s, .* failover: 'quick' in the cluster spec/;
+    const advice =
+      /current state: no-quorum, .* takes up to 2 s, .* failover: 'quick' in the cluster spec/;
     const slow = new Waits(look, undefined, () => true);
 
     await expect(slow.leader({ within: '10ms' })).rejects.toThrow(advice);
@@ -91,7 +92,7 @@ describe('waitFor', () => {
     await expect(waits.healthy({ within: '20ms' })).rejects.toMatchObject({
       code: 'E_TIMEOUT',
       message:
-        'waited 20 ms for a healthy cluster; now: no-quorum, ' +
+        'waited 20 ms for a healthy cluster; current state: no-quorum, ' +
         'n1 candidate term 3 applied 1, n2 killed (kill)',
     });
   });

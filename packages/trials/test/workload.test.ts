@@ -145,7 +145,10 @@ describe('a workload', () => {
 
 describe('what a workload refuses', () => {
   it.each<readonly [WorkloadOptions, RegExp]>([
-    [{ mix: { put: 1 } as object }, /no "put"; there are: set create update cas/],
+    [
+      { mix: { put: 1 } as object },
+      /unknown operation "put" .*; expected one of: set create update cas/,
+    ],
     [{ mix: { set: 0 } }, /at least one weight above 0, and no negative weights/],
     [{ mix: { set: 2, get: -1 } }, /at least one weight above 0, and no negative weights/],
     [{ keys: 'fresh', mix: { cas: 1 } }, /written only once, so the mix cannot contain "cas"/],
@@ -169,7 +172,9 @@ describe('what a workload refuses', () => {
 
     await expect(load.stop(200)).rejects.toMatchObject({
       code: 'E_TIMEOUT',
-      message: expect.stringMatching(/could not read back the workload's keys within 200 ms: .*ECONNREFUSED/) as string,
+      message: expect.stringMatching(
+        /could not read back the workload's keys within 200 ms: .*ECONNREFUSED/,
+      ) as string,
     });
     expect(load.history.operations.length).toBeGreaterThan(0);
   });

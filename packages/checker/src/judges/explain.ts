@@ -109,7 +109,8 @@ export function tooOld(late: Operation, known: Operation): string {
   const place = known.key === late.key ? '' : ` on ${known.key}`;
   const shown = known.outcome.kind === 'ok' ? (known.outcome.node?.modifiedIndex ?? 0) : 0;
   const index = toldIndex(known);
-  const store = shown > toldIndex(late) || shown === index ? '' : `, when the store was at index ${index}`;
+  const store =
+    shown > toldIndex(late) || shown === index ? '' : `, when the store was at index ${index}`;
   return `${describe(late)}, ${gap} ms after ${describe(known)}${place}${store}`;
 }
 

@@ -40,8 +40,7 @@ describe('checkHistory', () => {
       kind: 'violation',
       key: '/a',
       reason:
-        'client 1 read and got "a" (index 5), 4.0 ms after ' +
-        'client 0 set "b" and got index 9',
+        'client 1 read and got "a" (index 5), 4.0 ms after ' + 'client 0 set "b" and got index 9',
       before: { value: 'b', modifiedIndex: 9 },
     });
     expect(verdict).toHaveProperty('operations.length', 2);

@@ -84,7 +84,8 @@ describe('checkWatch', () => {
 
     expect(checkWatch([told(false)], changes)).toMatchObject({ kind: 'complete' });
     expect(checkWatch([told(true)], changes)).toMatchObject({
-      reason: 'watcher w1 was told that index 6 was compacted, but a read at that index still succeeded',
+      reason:
+        'watcher w1 was told that index 6 was compacted, but a read at that index still succeeded',
     });
   });
 

@@ -71,7 +71,9 @@ function isCheck(flags: FaultFlags): boolean {
 function healAfter(text: string | undefined): number {
   const forMs = duration('--for', text);
   if (text === undefined || forMs > 0) return forMs;
-  throw new UsageError(`--for ${text}: the duration must be greater than zero; omit --for to keep the fault until you heal it`);
+  throw new UsageError(
+    `--for ${text}: the duration must be greater than zero; omit --for to keep the fault until you heal it`,
+  );
 }
 
 /** What no runtime here can imitate is refused by the cluster, with the reason. */
@@ -193,7 +195,9 @@ function readMeasure(name: keyof typeof measures, flags: FaultFlags): number | u
   if (value === 'rate') return rate(option, text);
   const percent = Number(/^(\d{1,3}(?:\.\d+)?)%$/.exec(text ?? '')?.[1] ?? 0);
   if (percent > 0 && percent <= 100) return percent / 100;
-  throw new UsageError(`${option} ${text ?? ''}: expected a percentage above 0% and up to 100%, such as 30%`);
+  throw new UsageError(
+    `${option} ${text ?? ''}: expected a percentage above 0% and up to 100%, such as 30%`,
+  );
 }
 
 export async function heal(
@@ -360,7 +364,9 @@ async function readGroups(
   const given = await read(right);
   const b = given.length > 0 ? given : all.filter((name) => !a.includes(name));
   if (a.length === 0 || b.length === 0) {
-    throw new UsageError(`each side of a partition needs at least one node, for example: ${example}`);
+    throw new UsageError(
+      `each side of a partition needs at least one node, for example: ${example}`,
+    );
   }
   const both = a.find((name) => b.includes(name));
   if (both !== undefined) throw new UsageError(`${both} cannot be on both sides of a partition`);

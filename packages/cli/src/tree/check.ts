@@ -37,7 +37,9 @@ Exit codes:
   9  a response was incorrect, or an acknowledged write was lost`;
 
 export function addCheck(program: Command, context: Context, exit: (code: number) => void): void {
-  const check = program.command('check').description('test a cluster for linearizability and lost writes');
+  const check = program
+    .command('check')
+    .description('test a cluster for linearizability and lost writes');
   const run = addWork(
     check
       .command('run')
@@ -67,7 +69,10 @@ function addWork(run: Command): Command {
       '--workload <list>',
       'comma-separated workloads: register, set, queue, watch, lock (default: register, or watch,lock with the v3 API)',
     )
-    .option('--api <version>', 'etcd API to use: v2 or v3 (default: v3 if the members run real etcd, otherwise v2)')
+    .option(
+      '--api <version>',
+      'etcd API to use: v2 or v3 (default: v3 if the members run real etcd, otherwise v2)',
+    )
     .option(
       '--faults <list>',
       'comma-separated faults: kill, pause, stop, partition, one-way, refuse, reset, slow, drop; or none (default: kill,partition,pause)',
@@ -75,7 +80,10 @@ function addWork(run: Command): Command {
     .option('--time <duration>', 'how long to run the workload and inject faults', '30s')
     .option('--seed <number>', 'random seed; the same seed repeats the same requests and faults')
     .option('--clients <number>', 'clients per workload; each sends one request at a time', '4')
-    .option('--rate <number>', 'total requests per second (default: unlimited, or 50 with --endpoints)')
+    .option(
+      '--rate <number>',
+      'total requests per second (default: unlimited, or 50 with --endpoints)',
+    )
     .option('--lose-quorum', 'allow faults on so many nodes at once that the cluster loses quorum')
     .option('--out <dir>', 'directory for the results (default: ./corral-check-SEED)');
 }

@@ -73,7 +73,10 @@ function addPartitions(fault: Command, context: Context): void {
     (await load()).partition(words, flags, context),
   );
   timed(
-    fault.command('isolate').description('cut a node off from all other nodes').argument('<target>'),
+    fault
+      .command('isolate')
+      .description('cut a node off from all other nodes')
+      .argument('<target>'),
   ).action(async (target: string, flags: FaultFlags) =>
     (await load()).isolate(target, flags, context),
   );

@@ -31,7 +31,11 @@ export function failNextRoutes(
       ? await requests.look(Number(id), { waitMs, signal: gone.signal })
       : undefined;
     if (found !== undefined) return found;
-    return refuseRequest(reply, 404, `no request fault has the ID ${id}: use the ID that POST fail-next returned`);
+    return refuseRequest(
+      reply,
+      404,
+      `no request fault has the ID ${id}: use the ID that POST fail-next returned`,
+    );
   });
 }
 

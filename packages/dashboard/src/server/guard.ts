@@ -53,7 +53,9 @@ export function takeEmptyBodies(app: FastifyInstance): void {
 function foreignWrite({ method, headers }: FastifyRequest): string | undefined {
   const site = headers['sec-fetch-site'];
   if (reading.includes(method) || site === undefined) return undefined;
-  return ['same-origin', 'none'].includes(site) ? undefined : 'cross-origin requests are not allowed';
+  return ['same-origin', 'none'].includes(site)
+    ? undefined
+    : 'cross-origin requests are not allowed';
 }
 
 function digest(text: string): Buffer {

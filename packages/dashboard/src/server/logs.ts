@@ -89,5 +89,8 @@ function timeOf(given: string | readonly string[]): string {
   const time = new Date(String(given));
   if (!Number.isNaN(time.getTime())) return time.toISOString();
   const shown = JSON.stringify(given).slice(0, 100);
-  throw new ClusterError('E_USAGE', `since=${shown} is not a timestamp such as 2026-01-31T12:00:00Z`);
+  throw new ClusterError(
+    'E_USAGE',
+    `since=${shown} is not a timestamp such as 2026-01-31T12:00:00Z`,
+  );
 }

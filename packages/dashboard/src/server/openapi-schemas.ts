@@ -56,13 +56,17 @@ export const schemas: Readonly<Record<string, Schema>> = {
       name: text,
       runtime: { enum: ['process', 'docker'] },
       state: { enum: ['healthy', 'degraded', 'no-quorum', 'stopped'] },
-      tolerates: { ...whole, description: 'How many central nodes can fail without loss of quorum.' },
+      tolerates: {
+        ...whole,
+        description: 'How many central nodes can fail without loss of quorum.',
+      },
       leader: orNull(text),
       discovery: orNull(fields({ url: text, token: text, size: whole })),
       nodes: list(ref('NodeStatus')),
       'alarms?': {
         ...list(fields({ alarm: text, memberId: text, node: orNull(text) })),
-        description: 'Active alarms of the v3 API, such as NOSPACE. While there is one, `state` is not `healthy`.',
+        description:
+          'Active alarms of the v3 API, such as NOSPACE. While there is one, `state` is not `healthy`.',
       },
       timings: { type: 'object' },
     }),
@@ -78,11 +82,13 @@ export const schemas: Readonly<Record<string, Schema>> = {
     memberId: orNull(text),
     'doorUrls?': {
       ...list(text),
-      description: 'Client proxy URLs for applications on this machine. Faults on `client` links affect connections to these URLs.',
+      description:
+        'Client proxy URLs for applications on this machine. Faults on `client` links affect connections to these URLs.',
     },
     'waitsForQuorum?': {
       const: true,
-      description: 'The member has not had quorum since it started, and does not serve clients yet.',
+      description:
+        'The member has not had quorum since it started, and does not serve clients yet.',
     },
     pid: orNull(whole),
     container: orNull(text),
@@ -97,7 +103,10 @@ export const schemas: Readonly<Record<string, Schema>> = {
       }),
     ),
     units: list({ type: 'object' }),
-    faults: { ...list(text), description: 'Active faults, such as kill, pause, stop, no-leader, cut:n1>n2, slow:n1>n2.' },
+    faults: {
+      ...list(text),
+      description: 'Active faults, such as kill, pause, stop, no-leader, cut:n1>n2, slow:n1>n2.',
+    },
     dev: { type: 'object' },
   }),
   Link: {
@@ -118,16 +127,22 @@ export const schemas: Readonly<Record<string, Schema>> = {
   FaultRecord: fields({ id: whole, spec: ref('FaultSpec'), since: time, until: orNull(time) }),
   FaultOrder: fields({
     spec: ref('FaultSpec'),
-    'forMs?': { ...whole, minimum: 0, description: 'Heal the fault automatically after this many milliseconds.' },
+    'forMs?': {
+      ...whole,
+      minimum: 0,
+      description: 'Heal the fault automatically after this many milliseconds.',
+    },
   }),
   HealTarget: {
     ...fields({ 'id?': whole, 'node?': text }),
-    description: '`id` heals one fault, and `node` heals all faults that affect that node. With neither, all faults are healed.',
+    description:
+      '`id` heals one fault, and `node` heals all faults that affect that node. With neither, all faults are healed.',
   },
   FailureOrder: fields({
     name: {
       ...text,
-      description: 'The request name, as `corral try` prints it. `*` matches any text: `Put /jobs/*`.',
+      description:
+        'The request name, as `corral try` prints it. `*` matches any text: `Put /jobs/*`.',
     },
     kind: { enum: requestFailureKinds },
     'count?': {
@@ -144,7 +159,8 @@ export const schemas: Readonly<Record<string, Schema>> = {
       count: whole,
       hit: {
         ...orNull(fields({ request: text, answer: orNull(text) })),
-        description: 'The request that the fault was injected into, and the response from etcd, if known.',
+        description:
+          'The request that the fault was injected into, and the response from etcd, if known.',
       },
       problem: { ...orNull(text), description: 'Why the fault could not be injected.' },
       unwatched: {

@@ -52,7 +52,8 @@ const ofKeys = {
 
 const ofV3 = (root: string): Operation => ({
   summary: `Forward a request to ${root} of the etcd v3 API of a member`,
-  description: 'The request and the response use the JSON format of etcd: keys and values are base64-encoded.',
+  description:
+    'The request and the response use the JSON format of etcd: keys and values are base64-encoded.',
   responses: { default: { description: 'The response from etcd.', ...json({ type: 'object' }) } },
 });
 
@@ -62,7 +63,9 @@ const paths: Readonly<Record<string, Operation>> = {
     get: operation('Get the Prometheus metrics of all nodes', typed('text/plain', text)),
   },
   '/api/v1/openapi.json': { get: operation('Get this OpenAPI document', json({ type: 'object' })) },
-  '/api/v1/status': { get: operation('Get the cluster status and the active faults', json(ref('Standing'))) },
+  '/api/v1/status': {
+    get: operation('Get the cluster status and the active faults', json(ref('Standing'))),
+  },
   '/api/v1/events': {
     get: stream('Stream status changes and cluster events', 'ClusterNews', {
       parameters: [
@@ -75,7 +78,8 @@ const paths: Readonly<Record<string, Operation>> = {
   },
   '/api/v1/faults': {
     post: operation('Inject a fault', json(orNull(ref('FaultRecord'))), {
-      description: 'Responds when the fault is active. The response is null for an instantaneous fault, such as `reset`.',
+      description:
+        'Responds when the fault is active. The response is null for an instantaneous fault, such as `reset`.',
       requestBody: { required: true, ...json(ref('FaultOrder')) },
     }),
   },
@@ -119,7 +123,10 @@ const paths: Readonly<Record<string, Operation>> = {
         }),
         query('unit', 'The unit name. Default: etcd2.'),
         query('since', 'Omit lines older than this time, in ISO 8601.'),
-        query('tail', 'The number of most recent lines needed from each node. Earlier lines may be omitted.'),
+        query(
+          'tail',
+          'The number of most recent lines needed from each node. Earlier lines may be omitted.',
+        ),
         query('follow', 'Set to 1 to keep streaming new lines.'),
       ],
     }),
@@ -135,26 +142,43 @@ const paths: Readonly<Record<string, Operation>> = {
   },
   '/api/v1/v3/watch': { post: ofV3('/v3/watch') },
   '/api/v1/fleet': {
-    get: operation('List the fleet units; null if fleet is not running', json(orNull(ref('FleetStatus')))),
+    get: operation(
+      'List the fleet units; null if fleet is not running',
+      json(orNull(ref('FleetStatus'))),
+    ),
   },
-  '/api/v1/locks': { get: operation('List the machines that hold the reboot lock', json(ref('Locks'))) },
+  '/api/v1/locks': {
+    get: operation('List the machines that hold the reboot lock', json(ref('Locks'))),
+  },
   '/api/v1/discovery': {
     get: operation(
       'List the members registered with the discovery token; null if there is no token',
       json(orNull(ref('Discovery'))),
     ),
   },
-  '/cloud-config/': { get: operation('Get the cloud-config validator page', typed('text/html', text)) },
-  '/cloud-config/health': { get: operation('Check that the validator is up', json({ type: 'object' })) },
+  '/cloud-config/': {
+    get: operation('Get the cloud-config validator page', typed('text/html', text)),
+  },
+  '/cloud-config/health': {
+    get: operation('Check that the validator is up', json({ type: 'object' })),
+  },
   '/cloud-config/check': {
-    post: operation('Validate a cloud-config, and return the findings and its plan', json({ type: 'object' }), {
-      requestBody: { required: true, ...typed('*/*', text) },
-    }),
+    post: operation(
+      'Validate a cloud-config, and return the findings and its plan',
+      json({ type: 'object' }),
+      {
+        requestBody: { required: true, ...typed('*/*', text) },
+      },
+    ),
   },
   '/cloud-config/validate': {
-    put: operation('Validate a cloud-config, and return the findings in the format of the CoreOS validator', json({ type: 'object' }), {
-      requestBody: { required: true, ...typed('*/*', text) },
-    }),
+    put: operation(
+      'Validate a cloud-config, and return the findings in the format of the CoreOS validator',
+      json({ type: 'object' }),
+      {
+        requestBody: { required: true, ...typed('*/*', text) },
+      },
+    ),
   },
 };
 

@@ -24,7 +24,10 @@ export function orderRoutes(app: FastifyInstance, source: Source): void {
     const { name, action: word } = params as { readonly name: string; readonly action: string };
     const action = actions.find((one) => one === word);
     if (action === undefined) {
-      throw new ClusterError('E_USAGE', `unknown node action "${word}": expected one of ${actions.join(', ')}`);
+      throw new ClusterError(
+        'E_USAGE',
+        `unknown node action "${word}": expected one of ${actions.join(', ')}`,
+      );
     }
     await source.act(name, action);
     return standing(source);

@@ -67,10 +67,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     await told('n2 leads, term 3').waitFor();
     await told('n1 was killed. n2 lost contact with it').waitFor();
     expect(await node('n1').getAttribute('aria-label')).toBe('n1 killed');
-    await page
-      .getByRole('group', { name: 'Equivalent command' })
-      .getByText('Copy')
-      .click();
+    await page.getByRole('group', { name: 'Equivalent command' }).getByText('Copy').click();
     await page.getByText('Copied').waitFor();
     const copied = await page.evaluate(() => navigator.clipboard.readText());
     expect(copied).toBe('corral fault kill n1 -n fake');

@@ -83,7 +83,7 @@ describe('a failover', () => {
   it('says no more than is known', () => {
     const bare: Happening = { ...election, waitedMs: null, steps: [] };
 
-    expect(story(eventsOf([1_033, bare]))).toBe('n1 became the leader in term 8.');
+    expect(story(eventsOf([1_033, bare]))).toBe('n1 became leader in term 8.');
     expect(story(eventsOf([1_033, { ...bare, before: null }]))).toBe('n1 was elected in term 8.');
   });
 });

@@ -107,5 +107,7 @@ it('takes the leader away as long as by hand, and heals no fault that was set el
   const text = testFileOf(statusOf({ central: 3 }), steps, n1Leads);
 
   expect(text).toContain('\n  await cluster.loseLeader({ forMs: 5_000 });\n');
-  expect(text).toContain('\n  // Skipped: this step healed a fault that was not injected from the dashboard.\n');
+  expect(text).toContain(
+    '\n  // Skipped: this step healed a fault that was not injected from the dashboard.\n',
+  );
 });

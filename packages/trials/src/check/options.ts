@@ -42,7 +42,8 @@ export function checkNumbers({
     throw new ClusterError('E_CONFIG', message);
   };
   if (!(timeMs >= timeMsMin)) refuse(`a check of ${timeMs} ms is too short: the minimum is 1 s`);
-  if (rate !== undefined && !(rate > 0)) refuse(`a rate of ${rate} operations per second is invalid: it must be greater than 0`);
+  if (rate !== undefined && !(rate > 0))
+    refuse(`a rate of ${rate} operations per second is invalid: it must be greater than 0`);
   if (!(Number.isInteger(clients) && clients > 0 && clients <= 1_000)) {
     refuse(`cannot run ${clients} clients: the number must be from 1 to 1000`);
   }

@@ -70,7 +70,9 @@ expect.extend({
   ),
   toHaveLostNoAcknowledgedWrite: expectation('free of lost writes', ({ lost, unread }) => {
     if (lost.length > 0) return describeLost(lost);
-    return unread === 0 ? undefined : `${describeUnread(unread)}; use the history that stop() returns`;
+    return unread === 0
+      ? undefined
+      : `${describeUnread(unread)}; use the history that stop() returns`;
   }),
   toHaveWriteGapBelow(received: History, limit: Duration): Answer {
     const wanted = `free of write gaps of ${limit} or longer`;

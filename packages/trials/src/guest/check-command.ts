@@ -26,7 +26,7 @@ export function checkCommand(options: Omit<CommandOptions, 'log'>): void {
 
 const missing: Trouble = {
   why: 'no such command or file',
-  remedy: 'pass an executable as you would type it in a shell: --nemesis ./break.sh (after chmod +x break.sh)',
+  remedy: 'use a command that a shell can run: --nemesis ./break.sh (after chmod +x break.sh)',
 };
 
 function troubleOf(

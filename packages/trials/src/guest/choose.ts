@@ -80,7 +80,7 @@ function chooseApi(found: readonly Found[], wanted: ApiName | undefined): ApiNam
 
 /** The words of servers that have no such path. */
 function isUnknown(said: string): boolean {
-  return /\b404\b|serves no v3 API/.test(said);
+  return /\b404\b|(serves no|does not serve the) v3 API/.test(said);
 }
 
 /** Where the members themselves say that clients find them. */
@@ -92,6 +92,8 @@ function urlsOf(found: readonly Found[]): readonly string[] {
 
 function refused(message: string, urls: readonly string[]): ClusterError {
   const list =
-    urls.length === 0 ? [] : ([`list the members: --endpoints ${urls.join(',')}`] as const);
+    urls.length === 0
+      ? []
+      : ([`use the members' client URLs: --endpoints ${urls.join(',')}`] as const);
   return new ClusterError('E_CONFIG', message, { remedies: list });
 }

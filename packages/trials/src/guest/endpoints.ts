@@ -2,7 +2,7 @@
 import { ClusterError, withoutPassword } from '@corral/kit';
 
 export const remedy =
-  'list each member once: --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379';
+  'use one URL for each member: --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379';
 
 /** Without a scheme `isTls` decides, as in etcdctl. Throws ClusterError E_USAGE for what is no endpoint. */
 export function readEndpoints(text: string, isTls: boolean): readonly string[] {
@@ -19,10 +19,14 @@ function readEndpoint(word: string, scheme: string): string {
   const whole = /^[a-z][a-z\d+.-]*:\//i.test(word) ? word : `${scheme}://${word}`;
   const url = URL.canParse(whole) ? new URL(whole) : undefined;
   if (url === undefined || !/^https?:\/\/[^/]/i.test(whole)) {
-    throw refused(`"${shown}" is not a valid endpoint: expected http://HOST:PORT or https://HOST:PORT`);
+    throw refused(
+      `"${shown}" is not a valid endpoint: expected http://HOST:PORT or https://HOST:PORT`,
+    );
   }
   if (url.username !== '' || url.password !== '') {
-    throw refused(`"${shown}" contains credentials, which other users could see: use ETCDCTL_USER instead`);
+    throw refused(
+      `"${shown}" contains credentials, which other users could see: use ETCDCTL_USER instead`,
+    );
   }
   if (url.pathname !== '/' || url.search !== '' || url.hash !== '') {
     throw refused(`"${shown}" must not have a path, query or fragment after the port`);

@@ -119,7 +119,7 @@ export class Observer {
     this.#leader = seen;
     if (last === undefined) return;
     const name = this.#watched.find(({ member }) => member.id === leaderId)?.member.name;
-    const text = `${name ?? leaderId} elected leader, term ${term}`;
+    const text = `${name ?? leaderId} became leader, term ${term}`;
     this.#marks.push({ at: systemClock.now(), kind: 'election', text });
   }
 }

@@ -152,7 +152,10 @@ export function checkMix(mix: Mix, keys: KeyCount): void {
     );
   }
   if (!weights.some(([, weight]) => weight > 0) || weights.some(([, weight]) => weight < 0)) {
-    throw new ClusterError('E_CONFIG', "a workload's mix needs at least one weight above 0, and no negative weights");
+    throw new ClusterError(
+      'E_CONFIG',
+      "a workload's mix needs at least one weight above 0, and no negative weights",
+    );
   }
   const repeats = weights.find(([kind, weight]) => weight > 0 && !freshKinds.has(kind));
   if (keys !== 'fresh' || repeats === undefined) return;

@@ -16,7 +16,7 @@ export function checkApi({ keys, watchers = 0 }: WorkloadOptions, api: ApiName):
   const what = keys === 'lock' ? 'lease-based locks need' : 'watchers need';
   if (api === 'v3' || (keys !== 'lock' && watchers === 0)) return;
   throw new ClusterError('E_CONFIG', `${what} the v3 API, but this workload uses ${api}`, {
-    remedies: ["select the v3 API: --api v3, or api: 'v3' in a test"],
+    remedies: ["use the v3 API: --api v3, or api: 'v3' in a test"],
   });
 }
 
@@ -32,7 +32,8 @@ export function makeJob(
     return `v${values}`;
   };
   if (keys === 'queue' || keys === 'lock') {
-    if (mix !== undefined) throw new ClusterError('E_CONFIG', `a ${keys} workload does not accept a mix`);
+    if (mix !== undefined)
+      throw new ClusterError('E_CONFIG', `a ${keys} workload does not accept a mix`);
     return keys === 'queue' ? new QueueJob(directory, value) : new LockJob(directory, value);
   }
   const chosen = mix ?? defaultMix(keys);

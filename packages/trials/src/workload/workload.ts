@@ -96,7 +96,8 @@ export class Workload {
 
   /** Sets the clients to work; resolves when the first write was acknowledged. */
   async start(): Promise<void> {
-    if (this.#running !== undefined) throw new ClusterError('E_USAGE', 'this workload has already been started');
+    if (this.#running !== undefined)
+      throw new ClusterError('E_USAGE', 'this workload has already been started');
     const addresses = await this.#world.stores();
     this.#names = new Map(addresses.map(({ name, url }) => [url, name]));
     this.#begunAt = systemClock.now();

@@ -46,7 +46,9 @@ describe('a judgement', () => {
 
     expect(judgement).toMatchObject({ verdict: 'undecided', lost: [], unread: 1 });
     expect(reasonOf(judgement)).toMatch(/^1 acknowledged write could not be verified/);
-    expect(reasonOf({ ...judgement, linearizable: undecided })).toMatch(/^\/a: the linearizability search gave up/);
+    expect(reasonOf({ ...judgement, linearizable: undecided })).toMatch(
+      /^\/a: the linearizability search gave up/,
+    );
   });
 
   it('does not pass a history in which nothing was written', () => {
@@ -111,7 +113,9 @@ describe('the folder of a check', () => {
     }
     checkEmpty(join(folder, 'a/b'));
     expect(readdirSync(folder)).toEqual(['history.ndjson']);
-    await expect(readFolder(folder)).rejects.toThrow(/history.ndjson is not a valid history: line 1: /);
+    await expect(readFolder(folder)).rejects.toThrow(
+      /history.ndjson is not a valid history: line 1: /,
+    );
     await expect(readFolder(`${folder}/none`)).rejects.toThrow(/cannot be read: ENOENT/);
   });
 });

@@ -20,7 +20,10 @@ function refusalOf(command: string): string | undefined {
     return undefined;
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    return [error.message.replace(/^cannot run the nemesis command ".*": /, ''), ...error.remedies].join(' | ');
+    return [
+      error.message.replace(/^cannot run the nemesis command ".*": /, ''),
+      ...error.remedies,
+    ].join(' | ');
   }
 }
 

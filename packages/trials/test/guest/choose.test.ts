@@ -39,7 +39,11 @@ describe('endpoints', () => {
   });
 
   it.each([
-    ['http://a', 'connect ECONNREFUSED 10.0.0.1:80', /^connection refused; .* etcd usually listens on 2379$/],
+    [
+      'http://a',
+      'connect ECONNREFUSED 10.0.0.1:80',
+      /^connection refused; .* etcd usually listens on 2379$/,
+    ],
     ['http://a:1', 'connect ECONNREFUSED 10.0.0.1:1', /^connection refused$/],
     ['https://a:1', 'self-signed certificate in certificate chain', /--cacert$/],
     ['http://a:1', '200 <html>', /^not an etcd server: the response was "200 <html>"$/],

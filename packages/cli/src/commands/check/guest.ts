@@ -16,7 +16,10 @@ import type { Asked, CheckFlags, CheckTarget } from './target.js';
 
 /** Options of clusters that are ours, and the reason why they make no sense here. */
 const foreign: readonly (readonly [keyof CheckFlags, string])[] = [
-  ['faults', 'Corral cannot inject faults into an external cluster; pass your own fault command with --nemesis'],
+  [
+    'faults',
+    'Corral cannot inject faults into an external cluster; pass your own fault command with --nemesis',
+  ],
   ['loseQuorum', 'this option applies to --faults, which needs a Corral cluster'],
   ['fresh', 'this option boots a Corral cluster, but --endpoints selects an external cluster'],
   ['name', 'this option selects a Corral cluster, but --endpoints selects an external cluster'],

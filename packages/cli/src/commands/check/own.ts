@@ -42,9 +42,7 @@ export async function ownTarget(
   const { signal, environment } = context;
   const wrong = ofOthers.find((option) => flags[option] !== undefined);
   if (wrong !== undefined) {
-    throw new UsageError(
-      `--${wrong} applies only to an external cluster: add --endpoints URL,URL`,
-    );
+    throw new UsageError(`--${wrong} applies only to an external cluster: add --endpoints URL,URL`);
   }
   const faults = readFaults(flags.faults ?? 'kill,partition,pause');
   const asked = { ...common, faults, loseQuorum: flags.loseQuorum === true };
@@ -105,7 +103,9 @@ async function clusterFor(
         (one) => flags[one] !== undefined,
       );
       if (own !== undefined)
-        throw new UsageError(`--${own} applies only to a cluster that the check boots: add --fresh`);
+        throw new UsageError(
+          `--${own} applies only to a cluster that the check boots: add --fresh`,
+        );
       return { cluster: await openCluster(undefined, flags, context), isFresh: false };
     }
   }

@@ -12,7 +12,8 @@ export function Discovery() {
   if (found === null) {
     return (
       <Empty>
-        This cluster has no discovery token: its members are listed statically in their configuration.
+        This cluster has no discovery token: its members are listed statically in their
+        configuration.
       </Empty>
     );
   }
@@ -28,7 +29,8 @@ export function Discovery() {
       </h2>
       {missing.length > 0 && (
         <p class="notice">
-          {missing.join(', ')} {missing.length === 1 ? 'is' : 'are'} missing. A new cluster starts once all expected members have registered.
+          {missing.join(', ')} {missing.length === 1 ? 'is' : 'are'} missing. A new cluster starts
+          once all expected members have registered.
         </p>
       )}
       <ErrorLine error={error} />

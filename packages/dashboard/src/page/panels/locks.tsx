@@ -15,7 +15,8 @@ export function Locks() {
       <ErrorLine error={error} />
       {locks.every(({ holders }) => holders.length === 0) && (
         <p class="aside">
-          Machines whose cloud-config has <code>reboot-strategy: etcd-lock</code> acquire the reboot lock when an update is pending, so they reboot one after another. See docs/updates.md.
+          Machines whose cloud-config has <code>reboot-strategy: etcd-lock</code> acquire the reboot
+          lock when an update is pending, so they reboot one after another. See docs/updates.md.
         </p>
       )}
       {locks.map((lock) => (

@@ -71,7 +71,8 @@ function stepLines(step: Step, scene: Scene): readonly string[] {
   // A node that is mended is the one that was broken, also where it leads again.
   const binding = cast.bind(touchedBy(step), isMending(order) ? null : before.leader);
   const call = callOf(step, scene);
-  if (call === undefined) return ['// Skipped: this step healed a fault that was not injected from the dashboard.'];
+  if (call === undefined)
+    return ['// Skipped: this step healed a fault that was not injected from the dashboard.'];
   const name = scene.isHealed && step.fault !== null ? `const fault${step.fault} = ` : '';
   const leader = before.leader === null ? undefined : cast.variableOf(before.leader);
   const isLost = isCertain(order) && scene.next.leader !== before.leader;

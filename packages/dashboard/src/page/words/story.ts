@@ -17,7 +17,7 @@ export function storyOf(election: Election, events: readonly ClusterEvent[]): st
     before === null
       ? `${leader} was elected in term ${term}`
       : steps.length === 0
-        ? `${leader} became the leader in term ${term}`
+        ? `${leader} became leader in term ${term}`
         : '',
     waitedMs === null || before === null ? '' : `Writes waited for ${duration(waitedMs)}`,
   ];

@@ -59,6 +59,8 @@ describe('the grid of units', () => {
   });
 
   it('is told in one line', () => {
-    expect(summaryOf(rows)).toBe('7 units: 3 not in the desired state, 1 changing, 1 in the desired state, 2 not started');
+    expect(summaryOf(rows)).toBe(
+      '7 units: 3 not in the desired state, 1 changing, 1 in the desired state, 2 not started',
+    );
   });
 });

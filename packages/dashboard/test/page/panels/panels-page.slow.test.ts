@@ -99,7 +99,9 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the panels', () => {
         { name: 'db.service', wanted: 'launched', places: [], why: 'no machine has disk=ssd' },
       ],
     };
-    await page.getByRole('heading', { name: '2 units: 1 not in the desired state, 1 in the desired state' }).waitFor();
+    await page
+      .getByRole('heading', { name: '2 units: 1 not in the desired state, 1 in the desired state' })
+      .waitFor();
 
     const row = page.getByRole('row', { name: /^web.service/ });
     expect(await row.getByRole('cell').allTextContents()).toEqual([

@@ -104,11 +104,7 @@ function Place() {
       <Fact name="API">v2</Fact>
       <Fact name="Index">{storeIndex}</Fact>
       <Fact name="Updates">
-        {problem.value === null
-          ? 'live'
-          : problem.value === undefined
-            ? '…'
-            : 'disconnected'}
+        {problem.value === null ? 'live' : problem.value === undefined ? '…' : 'disconnected'}
       </Fact>
     </dl>
   );

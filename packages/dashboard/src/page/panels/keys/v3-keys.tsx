@@ -27,9 +27,7 @@ export function V3Keys() {
     <div class="panel">
       <dl class="facts">
         <Fact name="Revision">{model.revision}</Fact>
-        <Fact name="Updates">
-          {problem.value === null ? 'live' : 'disconnected'}
-        </Fact>
+        <Fact name="Updates">{problem.value === null ? 'live' : 'disconnected'}</Fact>
       </dl>
       <div class="tools">
         <label class="go-to">
@@ -54,7 +52,9 @@ export function V3Keys() {
         </p>
       )}
       {model.hasMore.value && (
-        <p class="aside">Showing the first {listedMax} keys. Enter a longer prefix to see others.</p>
+        <p class="aside">
+          Showing the first {listedMax} keys. Enter a longer prefix to see others.
+        </p>
       )}
       <div class="split">
         <select
