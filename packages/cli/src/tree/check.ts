@@ -93,7 +93,7 @@ function addFresh(run: Command): Command {
     .option('--fresh', 'boot a cluster for this check, and remove it afterwards')
     .option('--central <number>', 'number of central nodes in a fresh cluster (default: 3)')
     .option('--runtime <runtime>', 'runtime of a fresh cluster: auto, process or docker')
-    .option('--store <store>', 'store of a fresh cluster: corral or etcd')
+    .option('--store <store>', 'store of a fresh cluster: etcd or corral')
     .option('--failover <mode>', 'failover mode of a fresh cluster: etcd or quick');
 }
 

@@ -42,7 +42,9 @@ export function Figures() {
         title="Median write latency"
         value={delay === null ? undefined : `${rounded(delay.p50)} ms`}
         more={
-          delay === null ? 'No writes at the moment.' : `99th percentile: ${rounded(delay.p99)} ms`
+          delay === null
+            ? 'No writes at the moment.'
+            : `99th percentile (charted below): ${rounded(delay.p99)} ms`
         }
       />
       {hasDelays.value && <Chart colour="warning" valueOf={delayOf} />}
