@@ -20,6 +20,7 @@ import { addImages } from './tree/image.js';
 import { addInspect } from './tree/inspect.js';
 import { addLifecycle } from './tree/lifecycle.js';
 import { addNodes } from './tree/nodes.js';
+import { about, overview } from './tree/overview.js';
 import { gatherSshOptions } from './words/ssh-words.js';
 import { commandNamed, sortWords } from './words/typed-words.js';
 
@@ -29,7 +30,7 @@ export async function runCommand(given: readonly string[], context: Context): Pr
   let complaint = '';
   const { width } = context.terminal;
   const program = new Command('corral')
-    .description('Boot a CoreOS-style cluster, break it, prove that it kept its word')
+    .description(about)
     .enablePositionalOptions()
     .helpCommand(false)
     // near.ts knows better.
@@ -43,14 +44,7 @@ export async function runCommand(given: readonly string[], context: Context): Pr
       getOutHelpWidth: () => width,
       getErrHelpWidth: () => width,
     })
-    .addHelpText(
-      'after',
-      `
-Exit codes: 0 done, 1 failed, 2 usage, 3 no such cluster or node, 4 exists already, 5 environment not
-fit, 6 timed out, 7 no quorum, 8 invalid configuration, 9 a check found a violation, 10 a bug of ours,
-11 no planned fault came, 130 interrupted; 126 and 127 as in shells: a program cannot be run, is not there.
-corral help E_PORT_TAKEN explains an error at length; corral help errors lists them.`,
-    );
+    .addHelpText('after', overview);
   const exit = (code: number): void => {
     exitCode = code;
   };

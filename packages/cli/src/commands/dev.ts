@@ -49,7 +49,7 @@ export async function runDev(
     return;
   }
   if (word === undefined) {
-    throw new UsageError(`which component? ${components.map(({ name }) => name).join(', ')}`);
+    throw new UsageError(`specify a component: ${components.map(({ name }) => name).join(', ')}`);
   }
   const component = findComponent(word);
   const tree = findTree(flags.from ?? import.meta.dirname);
@@ -81,7 +81,7 @@ async function namesOf(
 ): Promise<readonly string[] | undefined> {
   if (targets.length === 0) return undefined;
   if (component?.renewal.by === 'cluster') {
-    throw new UsageError(`${component.name} runs on no node: name none`);
+    throw new UsageError(`${component.name} does not run on a node; omit the node names`);
   }
   const names: string[] = [];
   for (const target of severalNodes(targets)) names.push((await findNode(cluster, target)).name);
@@ -104,7 +104,7 @@ async function watchUntilInterrupted(
   };
   const coalescer = new Coalescer({ clock: systemClock, quietMs, run });
   const watching = watchSources(sourceFolders(tree), () => coalescer.poke());
-  if (flags.quiet !== true) tell(context, `watching ${tree}/packages/*/src; Ctrl-C ends\n`);
+  if (flags.quiet !== true) tell(context, `watching ${tree}/packages/*/src; press Ctrl-C to stop\n`);
   coalescer.poke();
   await new Promise<void>((resolve) => {
     if (context.signal.aborted) resolve();
@@ -199,7 +199,7 @@ function withinTime(
       timeout: flags.timeout,
       what: 'corral dev',
       undoing:
-        'The node under way was finished or has its old code again, the others are as they were',
+        'The node in progress was either updated or rolled back; the remaining nodes are unchanged',
       cluster: () => cluster,
     },
     work,
@@ -235,13 +235,13 @@ async function tellTypes(
 function describeTypes(typed: TypeReport): string {
   switch (typed.state) {
     case 'canceled':
-      return 'not looked at to the end';
+      return 'check canceled';
     case 'failed':
-      return `not looked at: ${typed.why}`;
+      return `not checked: ${typed.why}`;
     case 'checked': {
       const count = typed.problems.length;
       if (count === 0) return 'no errors';
-      return `${count} ${count === 1 ? 'error' : 'errors'}; the code runs all the same`;
+      return `${count} ${count === 1 ? 'error' : 'errors'}; the code was deployed anyway`;
     }
     default:
       return typed satisfies never;
@@ -261,7 +261,7 @@ function summary(report: RollReport, totalMs: number, built: BuiltCode): string 
   const changed = nodes.filter((node) => node.was !== node.now);
   const code = `${component} ${built.hash}`;
   if (nodes.length === 0) return `no node runs ${component}\n`;
-  if (changed.length === 0) return `no change: ${code} is on ${listed(nodes)} already\n`;
+  if (changed.length === 0) return `no change: ${code} is already on ${listed(nodes)}\n`;
   const isClient = findComponent(component).renewal.by === 'nothing';
   const how = isClient ? 'is installed on' : 'is live on';
   return `${code} ${how} ${listed(changed)} · ${seconds(totalMs)}, build ${seconds(built.ms)}\n`;
@@ -274,7 +274,7 @@ async function reset(
   form: ResultForm,
   context: Context,
 ): Promise<void> {
-  if (flags.watch === true) throw new UsageError('--reset and --watch: give one of them');
+  if (flags.watch === true) throw new UsageError('--reset and --watch cannot be used together');
   const named = word === undefined ? undefined : componentOf(word);
   const rest = word === undefined || named !== undefined ? targets : [word, ...targets];
   const cluster = await openCluster(undefined, flags, context);
@@ -301,9 +301,9 @@ async function reset(
     return printObject(context, form, { schema: 1, cluster: cluster.name, reset: done });
   }
   for (const { component, nodes, ms } of done) {
-    show(context, `installed code of ${component} again on ${listed(nodes)} · ${seconds(ms)}\n`);
+    show(context, `restored the installed ${component} on ${listed(nodes)} · ${seconds(ms)}\n`);
   }
-  if (done.length === 0) show(context, 'nothing to take away: all of it is installed code\n');
+  if (done.length === 0) show(context, 'nothing to reset: all nodes run the installed code\n');
 }
 
 /** Where nodes are named, what is on none of them is not meant. */

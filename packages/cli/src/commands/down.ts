@@ -35,13 +35,13 @@ export async function runDown(
   const form = outputForm(flags);
   const all = flags.all === true;
   if (all && name !== undefined) {
-    throw new UsageError(`which clusters: "${name}", or --all? Give one of them`);
+    throw new UsageError(`specify either a cluster name ("${name}") or --all, not both`);
   }
   if (all) await recoverClusters(context.home, context.environment);
   const named = name ?? flags.name ?? context.environment['CORRAL_NAME'] ?? '';
   const names = Cluster.list(context.home);
   if (!all && named === '' && names.length > 1) {
-    throw new UsageError(`which of ${names.join(', ')}? Give its name, or --all`);
+    throw new UsageError(`there are several clusters (${names.join(', ')}): specify one, or use --all`);
   }
   const clusters = all
     ? Cluster.list(context.home).map((one) => Cluster.attach(context.home, one))
@@ -78,7 +78,7 @@ async function openIfThere(
       details: error.details,
       remedies: [
         ...remedies,
-        `corral down ${shellWord(clusterName(name, flags, context))} --if-exists  # takes that as done`,
+        `corral down ${shellWord(clusterName(name, flags, context))} --if-exists  # succeed even if it does not exist`,
       ],
     });
   }
@@ -127,7 +127,7 @@ export async function runStop(
   const progress = progressOf(flags, context, `corral stop ${cluster.name}`);
   await progress.during('stopping', cluster.stop(progress.on));
   if (form === 'table') {
-    const hint: Hint = `to bring it back: corral start ${cluster.name}`;
+    const hint: Hint = `to restart it: corral start ${cluster.name}`;
     show(context, `stopped ${cluster.name}; ${hint}\n`);
     return;
   }
@@ -148,20 +148,20 @@ export async function runGc(
 
 /** For people: what was found, and what goes away by itself. */
 export function garbageText(found: Garbage, dryRun: boolean): string {
-  const would = dryRun ? 'would end' : 'ended';
+  const would = dryRun ? 'would kill' : 'killed';
   const folders =
     found.clusters.length === 0
-      ? 'no unfinished cluster'
-      : `unfinished: ${found.clusters.join(' ')}`;
+      ? 'no partly created clusters'
+      : `partly created clusters: ${found.clusters.join(' ')}`;
   const removed = dryRun ? 'would remove' : 'removed';
   const onEngine =
-    found.onEngine === 0 ? '' : `; ${removed} ${counted(found.onEngine, 'thing')} of Docker`;
+    found.onEngine === 0 ? '' : `; ${removed} ${counted(found.onEngine, 'Docker object')}`;
   const ofTests =
     found.folders.length === 0
       ? ''
-      : `; ${removed} ${counted(found.folders.length, 'folder')} of killed commands and tests`;
+      : `; ${removed} ${counted(found.folders.length, 'directory', 'directories')} left by killed commands and tests`;
   const text = `${would} ${counted(found.processes, 'process', 'processes')}${onEngine}${ofTests}; ${folders}\n`;
   if (found.undoing.length === 0) return text;
   const names = found.undoing.join(' ');
-  return `${text}being ended just now by their own keepers, nothing to do: ${names}\n`;
+  return `${text}skipped, because their cluster daemons are already shutting them down: ${names}\n`;
 }

@@ -31,7 +31,7 @@ export async function runExport(
   const form = outputForm(flags);
   const write = Object.hasOwn(writers, target) ? writers[target] : undefined;
   if (write === undefined) {
-    throw new UsageError(`no file is written for "${target}": ${Object.keys(writers).join(', ')}`);
+    throw new UsageError(`unknown export target "${target}"; expected one of: ${Object.keys(writers).join(', ')}`);
   }
   const store = storeOf(flags.store);
   const cluster = await openCluster(name, flags, context);
@@ -41,7 +41,7 @@ export async function runExport(
   const plain = write(exported);
   if (folder === undefined && form === 'table' && plain.files.length > 1) {
     throw new UsageError(
-      `${target} has ${plain.files.length} files: --out DIR says where to write them`,
+      `the ${target} export consists of ${plain.files.length} files: use --out DIR to choose a directory for them`,
     );
   }
   if (folder !== undefined) refuseWritten(folder, plain.files);
@@ -75,7 +75,7 @@ async function exportDataAlone(flags: ExportFlags, context: Context): Promise<vo
   const { data, out } = flags;
   if (data === undefined || out !== undefined) {
     const targets = Object.keys(writers).join(', ');
-    throw new UsageError(`name a target (${targets}), or give --data DIR alone for the data`);
+    throw new UsageError(`specify a target (${targets}), or use --data DIR without --out to export only the data`);
   }
   const form = outputForm(flags);
   const cluster = await openCluster(undefined, flags, context);
@@ -92,7 +92,7 @@ async function exportDataAlone(flags: ExportFlags, context: Context): Promise<vo
   if (flags.quiet === true) return;
   const place = shellWord(data);
   const start = store === 'etcd' ? `etcd --data-dir ${place}` : `corral up NAME --from ${place}`;
-  tell(context, `to start with them: ${start}\n`);
+  tell(context, `to start from this data: ${start}\n`);
   tellOmissions(omissions, context);
 }
 
@@ -125,7 +125,7 @@ function wayFrom(beside: string, folder: string): string {
 /** The user may have changed a file that is there. */
 function refuseWritten(folder: string, files: readonly ExportedFile[]): void {
   const there = files.map(({ name }) => join(folder, name)).find((path) => existsSync(path));
-  if (there !== undefined) throw cannotWrite(folder, `${there} is there already`);
+  if (there !== undefined) throw cannotWrite(folder, `${there} already exists`);
 }
 
 function writeFiles(folder: string, files: readonly ExportedFile[]): void {
@@ -138,9 +138,9 @@ function writeFiles(folder: string, files: readonly ExportedFile[]): void {
 }
 
 function cannotWrite(folder: string, why: string, cause?: unknown): ClusterError {
-  return new ClusterError('E_FAILED', `cannot write into ${folder}: ${why}`, {
+  return new ClusterError('E_FAILED', `cannot write to ${folder}: ${why}`, {
     cause,
-    remedies: ['choose another folder by --out DIR'],
+    remedies: ['choose another directory with --out DIR'],
   });
 }
 

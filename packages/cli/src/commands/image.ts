@@ -59,7 +59,7 @@ export async function runImageBuild(
   const rows = built.map(({ reference, bytes, cached }) => [
     reference,
     size(bytes),
-    cached ? 'was there' : 'built',
+    cached ? 'cached' : 'built',
   ]);
   show(context, `${table(rows)}\n`);
 }
@@ -76,10 +76,10 @@ export async function runImageLoad(
   const loaded = await progress.during('loading', loadImage(engine, archive));
   if (form !== 'table') return printObject(context, form, loaded);
   for (const { reference, current } of loaded) {
-    show(context, `loaded ${reference}${current ? ', which belongs to this Corral' : ''}\n`);
+    show(context, `loaded ${reference}${current ? ' (matches this version of Corral)' : ''}\n`);
   }
   if (!loaded.some(({ current }) => current) && flags.quiet !== true) {
-    const hint = 'none of them belongs to this very Corral, which builds its own when it needs one';
+    const hint = 'no loaded image matches this version of Corral; it will build its own images when it needs them';
     tell(context, `${hint}\n`);
   }
 }
@@ -97,7 +97,7 @@ export async function runImageList(flags: CommonOptions, context: Context): Prom
   const rows = images.map((image) => rowOf(image, wide));
   show(context, `${table([head, ...rows])}\n`);
   if (images.length === 0 && flags.quiet !== true) {
-    tell(context, 'none yet; to make them: corral image build\n' satisfies Hint);
+    tell(context, 'no images yet; to build them: corral image build\n' satisfies Hint);
   }
 }
 
@@ -109,7 +109,7 @@ export async function runImageRemove(
   const form = outputForm(flags);
   const all = flags.all === true;
   if (all === names.length > 0) {
-    throw new UsageError('which images: give names (corral image ls), or --all alone');
+    throw new UsageError('specify either image names (see corral image ls) or --all');
   }
   const engine = await connectEngine(context.environment);
   const progress = progressOf(flags, context, 'corral image rm');
@@ -128,14 +128,14 @@ function rowOf(image: StoredImage, wide: boolean): readonly string[] {
     size(image.bytes),
     age(image.createdAt, systemClock.wallTime()),
     ...(wide ? [image.id.replace(/^sha256:/, '').slice(0, 12)] : []),
-    image.current ? 'of this Corral' : '',
+    image.current ? 'current' : '',
   ];
 }
 
 function targetOf(word: string): ImageTarget {
   const target = imageTargets.find((one) => one === word);
   if (target !== undefined) return target;
-  throw new UsageError(`no image ${word}: ${imageTargets.join(', ')} are there`);
+  throw new UsageError(`unknown image target "${word}"; expected one of: ${imageTargets.join(', ')}`);
 }
 
 /** Found out before the engine is asked, so that the message is about the file. */
@@ -150,7 +150,7 @@ async function openArchive(file: string): Promise<Readable> {
   } catch (error) {
     throw new ClusterError('E_FAILED', `cannot read ${file}: ${errorMessage(error)}`, {
       cause: error,
-      remedies: ['docker save -o FILE.tar corral/node:latest  # makes such an archive'],
+      remedies: ['docker save -o FILE.tar corral/node:latest  # create an image archive'],
     });
   }
 }

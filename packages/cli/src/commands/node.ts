@@ -74,15 +74,15 @@ async function showNode(
     ['cluster', cluster.name],
     ['role', node.role],
     ['state', missing === undefined || node.state !== 'running' ? node.state : missing.why],
-    ['why', node.state === 'running' ? null : (missing?.why ?? null)],
+    ['reason', node.state === 'running' ? null : (missing?.why ?? null)],
     ['raft', raft === null ? null : `${raft.role}, term ${raft.term}`],
     ['commit', raft === null ? null : `${raft.commit}, applied ${raft.applied}`],
     ['member', node.memberId],
-    ['host name', node.hostname],
+    ['hostname', node.hostname],
     ['machine id', more.machineId],
     ['address', node.address],
     ['client', urlsForClients(node).join(' ') || null],
-    ['directly', node.doorUrls === undefined ? null : node.clientUrls.join(' ')],
+    ['direct', node.doorUrls === undefined ? null : node.clientUrls.join(' ')],
     ['peer', node.peerUrls.join(' ') || null],
     ['pid', node.pid],
     ['container', node.container],
@@ -103,13 +103,13 @@ export async function runAdd(flags: AddFlags, context: Context): Promise<void> {
   outputForm(flags);
   const { role } = flags;
   if (role !== 'worker' && role !== 'central') {
-    throw new UsageError(`--role ${role}: worker or central`);
+    throw new UsageError(`--role ${role}: expected worker or central`);
   }
   const user = userOf(flags, context);
   const cluster = await openCluster(undefined, flags, context);
   const progress = progressOf(flags, context, 'corral node add');
-  const undoing = 'The node is taken back';
-  const hint: Hint = `that goes on behind: corral node ls${nameFlag(cluster.name)}`;
+  const undoing = 'The new node is removed';
+  const hint: Hint = `cleanup continues in the background; to check on it: corral node ls${nameFlag(cluster.name)}`;
   context.onLeave({ undoing, hint });
   const name = await progress.during(
     `adding a ${role === 'worker' ? 'worker' : 'central node'}`,
@@ -139,7 +139,7 @@ export async function runRemove(
   if (flags.dryRun === true) {
     const bytes = root === null ? 0 : await folderBytes(root);
     const what = { cluster: cluster.name, node: name, role, removed: false, bytes };
-    const leaves = role === 'central' ? '; it leaves the cluster as a member' : '';
+    const leaves = role === 'central' ? '; it would also be removed from the member list' : '';
     if (form !== 'table') await printObject(context, form, what);
     else show(context, `would remove ${name} (${role}) with ${size(bytes)} of data${leaves}\n`);
     return;

@@ -17,12 +17,12 @@ export async function runOpen(
   const { state } = await cluster.status({ units: false });
   const url = cluster.pageUrl;
   if (state === 'stopped') {
-    throw new ClusterError('E_FAILED', `"${cluster.name}" is stopped, and its page with it`, {
+    throw new ClusterError('E_FAILED', `"${cluster.name}" is stopped, so its dashboard is not running`, {
       remedies: [`corral start ${cluster.name}`],
     });
   }
   if (url === undefined) {
-    throw new ClusterError('E_FAILED', `an older version of Corral started "${cluster.name}"`, {
+    throw new ClusterError('E_FAILED', `"${cluster.name}" has no dashboard, because an older version of Corral started it`, {
       remedies: [`corral stop ${cluster.name} && corral start ${cluster.name}`],
     });
   }
@@ -30,5 +30,5 @@ export async function runOpen(
   // A script wants the address alone.
   const file = context.terminal.screen ? cluster.pageFile() : undefined;
   if (file !== undefined && (await openInBrowser(file, context.environment))) return;
-  if (flags.quiet !== true) tell(context, 'no browser was opened: open this address by hand\n');
+  if (flags.quiet !== true) tell(context, 'no browser was opened; open this URL manually\n');
 }

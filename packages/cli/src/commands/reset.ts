@@ -27,7 +27,7 @@ export async function runReset(
   const seconds = ((performance.now() - begun) / 1000).toFixed(1);
   const nodes = counted(status.nodes.length, 'node');
   const keys = status.data === undefined ? 'no keys' : describeData(status.data);
-  show(context, `reset ${cluster.name} in ${seconds} s: ${nodes} up, no fault, ${keys}\n`);
+  show(context, `reset ${cluster.name} in ${seconds} s: ${nodes} up, no faults, ${keys}\n`);
 }
 
 /** '' for a cluster that is as new. */
@@ -36,13 +36,13 @@ export async function leftInside(cluster: Cluster, { nodes }: ClusterStatus): Pr
   const broken = nodes.filter(({ state, faults }) => state !== 'running' || faults.length > 0);
   const found = [
     ...broken.map(({ name, state, faults }) => `${name} ${faults.join(' ') || state}`),
-    ...(refusal === undefined ? [] : ['keys that it does not show']),
-    ...(v3Keys === 0 ? [] : [`${counted(v3Keys, 'key')} of v3`]),
+    ...(refusal === undefined ? [] : ['keys that could not be listed']),
+    ...(v3Keys === 0 ? [] : [counted(v3Keys, 'v3 key')]),
     ...(v2Keys.length === 0
       ? []
-      : [`${v2Keys.slice(0, 3).join(' ')}${v2Keys.length > 3 ? ' ...' : ''} of v2`]),
+      : [`${v2Keys.slice(0, 3).join(' ')}${v2Keys.length > 3 ? ' ...' : ''} in the v2 API`]),
   ];
   if (found.length === 0) return '';
-  const hint: Hint = `to make it as new: corral reset${nameFlag(cluster.name)}`;
-  return `  holds  ${found.join(', ')}; ${hint}\n`;
+  const hint: Hint = `to reset it: corral reset${nameFlag(cluster.name)}`;
+  return `  note   existing state: ${found.join(', ')}; ${hint}\n`;
 }

@@ -120,12 +120,12 @@ export async function runList(flags: CommonOptions, context: Context): Promise<v
     ...(wide ? [folder] : []),
   ]);
   const head = ['NAME', 'RUNTIME', 'STATE', 'NODES', 'LEADER', 'AGE', 'DISK'];
-  const all = [[...head, ...(wide ? ['FOLDER'] : [])], ...rows];
+  const all = [[...head, ...(wide ? ['DIRECTORY'] : [])], ...rows];
   const { screen, width } = context.terminal;
   const fitting = screen && !wide ? spared(all, width, { spare: spareColumns, lastMin: 6 }) : all;
   show(context, `${table(fitting)}\n`);
   if (rows.length === 0 && flags.quiet !== true)
-    tell(context, 'none yet; to boot one: corral up\n' satisfies Hint);
+    tell(context, 'no clusters yet; to boot one: corral up\n' satisfies Hint);
 }
 
 async function listOne(cluster: Cluster): Promise<{

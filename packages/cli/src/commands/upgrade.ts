@@ -30,8 +30,8 @@ export async function runUpgrade(flags: UpgradeFlags, context: Context): Promise
     else await printObject(context, form, { schema: 1, cluster: cluster.name, ...plan });
     return;
   }
-  const goOn: Hint = `to go on: corral upgrade${repeated(flags)}${nameFlag(cluster.name)}`;
-  context.onLeave({ undoing: 'The node under way is finished, and no other begins', hint: goOn });
+  const goOn: Hint = `to resume: corral upgrade${repeated(flags)}${nameFlag(cluster.name)}`;
+  context.onLeave({ undoing: 'The upgrade stops after the node in progress', hint: goOn });
   const report = await during(cluster, flags, context, (options) =>
     cluster.upgrade(options),
   ).finally(() => {
@@ -51,7 +51,7 @@ function during<T>(
   const { to, from, pull, timeout } = flags;
   const progress = progressOf(flags, context, 'corral upgrade', 'finishing');
   const undoing =
-    'The node under way was finished or has its old system again, the others are as they were';
+    'The node in progress was either upgraded or rolled back; the remaining nodes are unchanged';
   const bounds = { context, timeout, what: 'corral upgrade', undoing, cluster: () => cluster };
   return bounded(bounds, (signal) =>
     work({ to, from, pull, signal, onProgress: progress.on }),
@@ -69,7 +69,7 @@ function describePlan({ nodes, version, underWay, writes, lock }: UpgradePlan): 
     ...(writes === null ? [] : [writes]),
     ...(lock === null ? [] : [`reboot lock: ${lock}`]),
   ];
-  const head = underWay ? `upgrade to ${version ?? 'the installed programs'} under way\n` : '';
+  const head = underWay ? `upgrade to ${version ?? 'the installed programs'} in progress\n` : '';
   return `${head}${table([['NODE', 'ROLE', 'SYSTEM', underWay ? 'STATE' : 'PLAN'], ...rows])}\n${notes.map((note) => `${note}\n`).join('')}`;
 }
 
@@ -79,17 +79,18 @@ function systemOf({ was, now }: PlannedNode): string {
 }
 
 function stateOf({ state, why }: PlannedNode, underWay: boolean): string {
-  const words = underWay ? state : { ...planned, 'under way': state }[state];
+  const words = (underWay ? running : planned)[state];
   return why === undefined ? words : `${words}: ${why}`;
 }
 
-const planned = { waiting: 'boots again', done: 'has it already', 'left out': 'left out' };
+const running = { waiting: 'waiting', 'under way': 'in progress', done: 'done', 'left out': 'skipped' };
+const planned = { ...running, waiting: 'will reboot', done: 'up to date' };
 
 function summary({ nodes, version, ms }: UpgradeReport): string {
   const changed = nodes.filter((node) => node.ms > 0);
   const system = version ?? 'the installed system';
-  if (nodes.length === 0) return 'no node was touched\n';
-  if (changed.length === 0) return `no change: all nodes have ${system} already\n`;
+  if (nodes.length === 0) return 'no node was changed\n';
+  if (changed.length === 0) return `no change: all nodes already run ${system}\n`;
   const names = changed.map(({ node }) => node).join(' ');
   return `${system} runs on ${names} · ${(ms / 1000).toFixed(1)} s\n`;
 }

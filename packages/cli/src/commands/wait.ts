@@ -62,7 +62,7 @@ export async function runWait(
       const stands = [...place, await describeState(cluster)].join('; ');
       throw new ClusterError(
         'E_TIMEOUT',
-        `"${flags.for}" did not come within ${flags.timeout}; now: ${stands}${advice}`,
+        `timed out after ${flags.timeout} waiting for "${flags.for}"; current state: ${stands}${advice}`,
         { cause: error, remedies: [`corral status${nameFlag(cluster.name)}`] },
       );
     });
@@ -78,7 +78,7 @@ function conditionOf(condition: string, cluster: Cluster): Condition {
   if (unit !== undefined) return () => isUnitIn(cluster, unit);
   const known = Object.hasOwn(conditions, condition) ? conditions[condition] : undefined;
   if (known !== undefined) return known;
-  throw new UsageError(`--for ${condition}: ready, leader, converged, key/PATH or unit/UNIT=STATE`);
+  throw new UsageError(`--for ${condition}: expected ready, leader, converged, key/PATH or unit/UNIT=STATE`);
 }
 
 type WantedUnit = { readonly name: string; readonly state: string };
@@ -88,7 +88,7 @@ function unitIn(condition: string): WantedUnit | undefined {
   const [, name, state = ''] = /^unit\/([^=]+)=(.*)$/.exec(condition) ?? [];
   if (name === undefined) return undefined;
   if (unitStates.includes(state)) return { name: withUnitType(name), state };
-  throw new UsageError(`--for ${condition}: a unit is ${unitStates.join(', ')}`);
+  throw new UsageError(`--for ${condition}: the unit state must be one of: ${unitStates.join(', ')}`);
 }
 
 async function isUnitIn(cluster: Cluster, { name, state }: WantedUnit): Promise<boolean> {
@@ -104,7 +104,7 @@ async function placeOf(cluster: Cluster, name: string): Promise<string> {
   try {
     return whereIs(await cluster.fleet().status(), name);
   } catch (error) {
-    return `where ${name} is cannot be read: ${errorMessage(error)}`;
+    return `cannot determine where ${name} runs: ${errorMessage(error)}`;
   }
 }
 
@@ -121,7 +121,7 @@ async function describeState(cluster: Cluster): Promise<string> {
   return [
     status.state,
     ...describeAlarms(status),
-    status.leader === null ? 'nobody leads' : `leader ${status.leader}`,
+    status.leader === null ? 'no leader' : `leader ${status.leader}`,
     ...(applied.length === 0 ? [] : [`applied ${applied.join(' ')}`]),
     ...explainMissing(view).missing.map(({ node, why }) => `${node} ${why}`),
     ...workers.map(({ name, state }) => `${name} ${state}`),

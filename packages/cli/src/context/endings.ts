@@ -103,14 +103,14 @@ export class Endings {
     this.#cause = cause;
     if (this.#toLeave !== undefined) {
       const { undoing } = this.#toLeave;
-      this.#process.stderr.write(`\ninterrupted. ${undoing} (Ctrl-C again leaves at once)\n`);
+      this.#process.stderr.write(`\ninterrupted. ${undoing} (press Ctrl-C again to exit immediately)\n`);
     }
     this.#interrupted.abort(new Error('interrupted'));
   }
 
   #leave(): void {
     const hint = this.#toLeave === undefined ? '' : `; ${this.#toLeave.hint}`;
-    this.#process.stderr.write(`left at once${hint}\n`);
+    this.#process.stderr.write(`exited without waiting${hint}\n`);
     this.#process.exit(130);
   }
 }

@@ -63,9 +63,9 @@ async function describeSlowness(bounds: Bounds): Promise<ClusterError> {
     systemClock.sleep(lookMs).then(() => undefined),
   ]);
   const why = seen === undefined ? '' : `; ${seen.why}`;
-  return new ClusterError('E_TIMEOUT', `${what} did not end within ${timeout}${why}. ${undoing}`, {
+  return new ClusterError('E_TIMEOUT', `${what} timed out after ${timeout}${why}. ${undoing}`, {
     details: seen === undefined ? {} : { node: seen.node, log: seen.log },
-    remedies: ['give it more time: --timeout 2m'],
+    remedies: ['increase the timeout: --timeout 2m'],
   });
 }
 
@@ -87,10 +87,10 @@ async function findSlow(
 }
 
 function whyLate(node: NodeStatus, leader: string | null): string {
-  if (node.slowToAnswer === true) return `${node.name} runs, but is slow to answer`;
-  if (node.waitsForQuorum === true) return `${node.name} waits for a quorum`;
+  if (node.slowToAnswer === true) return `${node.name} is running, but is slow to respond`;
+  if (node.waitsForQuorum === true) return `${node.name} is waiting for a quorum`;
   if (!serves(node)) return notReady(node);
-  return leader === null ? 'nobody leads yet' : `${node.name} serves, but the proof is missing`;
+  return leader === null ? 'no leader has been elected yet' : `${node.name} serves requests, but the test write has not been confirmed yet`;
 }
 
 /** The unit knows best what it waits for. */
@@ -101,7 +101,7 @@ export function notReady({
 }: Pick<NodeStatus, 'name' | 'state' | 'units'>): string {
   const store = units.find((unit) => unit.name === storeUnit);
   const why = state === 'running' ? store?.reason : undefined;
-  return `the store of ${name} is not ready (${why ?? `the node is ${state}`})`;
+  return `the store on ${name} is not ready (${why ?? `the node is ${state}`})`;
 }
 
 function serves({ role, state, raft, slowToAnswer, waitsForQuorum, units }: NodeStatus): boolean {

@@ -16,10 +16,10 @@ export function readEnvTemplates(list: readonly string[] = []): readonly EnvTemp
     const refusal = (why: string): Error => new UsageError(`--env ${shellWord(text)}: ${why}`);
     const [, name, template] = /^([^=]+)=([^]*)$/.exec(text) ?? [];
     if (name === undefined || template === undefined) {
-      throw refusal("give NAME=TEMPLATE, such as 'ETCD_ADDRESS={host}:{port}'");
+      throw refusal("expected NAME=TEMPLATE, such as 'ETCD_ADDRESS={host}:{port}'");
     }
     if (!/^[A-Za-z_]\w*$/.test(name)) {
-      throw refusal("a variable's name has only letters, digits and _, and no digit first");
+      throw refusal("a variable name may contain only letters, digits and _, and must not start with a digit");
     }
     const unknown = placeholdersIn(template).find((one) => !isPlaceholder(one));
     if (unknown !== undefined) {

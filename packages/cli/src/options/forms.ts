@@ -23,5 +23,5 @@ export function outputForm(
 ): string {
   const known = forms.find((form) => form === output);
   if (known !== undefined) return known;
-  throw new UsageError(`-o ${output}: ${forms.join(', ')} are there`, { forms });
+  throw new UsageError(`-o ${output}: expected one of: ${forms.join(', ')}`, { forms });
 }

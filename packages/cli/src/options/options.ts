@@ -46,7 +46,7 @@ export async function openCluster(
   const names = Cluster.list(context.home);
   const { name, why } = await chooseName(names, context);
   if (why === fromVariable && !names.includes(name)) {
-    throw new ClusterError('E_UNKNOWN_CLUSTER', `no cluster "${name}", which CORRAL_NAME names`, {
+    throw new ClusterError('E_UNKNOWN_CLUSTER', `CORRAL_NAME is set to "${name}", but no such cluster exists`, {
       remedies: ['eval "$(corral env --unset)"', 'corral ls'],
     });
   }
@@ -115,7 +115,7 @@ export function duration(option: string, text: string | undefined): number {
   if (text === undefined) return 0;
   const value = parseDuration(text);
   if (value !== undefined) return value;
-  throw new UsageError(`${option} ${text}: a duration such as 250ms, 5s or 2m is needed`);
+  throw new UsageError(`${option} ${text}: expected a duration such as 250ms, 5s or 2m`);
 }
 
 /** tc's words for rates: 1mbit, 64kbit; in bytes per second. Throws UsageError naming the option. */
@@ -125,7 +125,7 @@ export function rate(option: string, text: string | undefined): number | undefin
   const factor = { '': 1, k: 1e3, m: 1e6, g: 1e9 }[match?.[2] ?? ''];
   const value = match === null || factor === undefined ? 0 : (Number(match[1]) * factor) / 8;
   if (value > 0) return value;
-  throw new UsageError(`${option} ${text}: a rate such as 64kbit or 1mbit is needed`);
+  throw new UsageError(`${option} ${text}: expected a rate such as 64kbit or 1mbit`);
 }
 
 /** A node that something is done to: its units, which cost a program in each container, are not asked. */
@@ -136,7 +136,7 @@ export function findNode(cluster: Cluster, target: string): Promise<NodeStatus> 
 function explicitName(argument: string | undefined, options: CommonOptions): string | undefined {
   const { name } = options;
   if (argument !== undefined && name !== undefined && argument !== name) {
-    throw new UsageError(`which cluster: "${argument}", or "${name}" of --name? Give one of them`);
+    throw new UsageError(`two clusters were named: "${argument}" as an argument and "${name}" with --name. Specify only one`);
   }
   return argument ?? name;
 }
@@ -159,8 +159,8 @@ async function chooseName(
   }
   const [runs, another] = running;
   if (runs !== undefined && another === undefined)
-    return { name: runs, why: 'the only one that runs' };
-  return { name: 'default', why: `one of ${names.length}; -n chooses another` };
+    return { name: runs, why: 'the only one running' };
+  return { name: 'default', why: `one of ${names.length}; use -n to select another` };
 }
 
 /** Which store `--store` asks for. */
@@ -177,13 +177,13 @@ export function failoverNamed(text: string | undefined): ClusterSpec['failover']
 export function oneOf<T extends string>(option: string, text: string, known: readonly T[]): T {
   const found = known.find((one) => one === text);
   if (found !== undefined) return found;
-  throw new UsageError(`${option} ${text}: there are ${known.join(', ')}`);
+  throw new UsageError(`${option} ${text}: expected one of: ${known.join(', ')}`);
 }
 
 /** Throws UsageError. */
 export function whole(option: string, text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw new UsageError(`${option} ${text}: a whole number is needed`);
+  throw new UsageError(`${option} ${text}: expected a whole number`);
 }
 
 /** Those of `--set`. Throws UsageError. */
@@ -192,7 +192,7 @@ export function readSettings(list: readonly string[] = []): ClusterSpec['set'] {
     list.map((one) => {
       const [, name, value] = /^([^=]+)=([^]*)$/.exec(one) ?? [];
       if (name === undefined || value === undefined) {
-        throw new UsageError(`--set ${one}: give NAME=VALUE, such as max-txn-ops=64`);
+        throw new UsageError(`--set ${one}: expected NAME=VALUE, such as max-txn-ops=64`);
       }
       return [name, value];
     }),

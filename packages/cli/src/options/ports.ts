@@ -9,5 +9,5 @@ export function readPorts(list: readonly string[] | undefined): readonly number[
 function readPort(text: string): number {
   const port = Number(text);
   if (/^\d+$/.test(text) && port >= 1 && port <= 65_535) return port;
-  throw new UsageError(`--port ${text}: a number from 1 to 65535 is needed, such as 2379`);
+  throw new UsageError(`--port ${text}: expected a number from 1 to 65535, such as 2379`);
 }

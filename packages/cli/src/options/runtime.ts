@@ -19,5 +19,5 @@ export function askedRuntime(option: string | undefined, context: Context): 'aut
   if (given === '' || given === 'auto') return 'auto';
   if (given === 'process' || given === 'docker') return given;
   const where = option === undefined ? 'CORRAL_RUNTIME=' : '--runtime ';
-  throw new UsageError(`${where}${given}: auto, process or docker`);
+  throw new UsageError(`${where}${given}: expected auto, process or docker`);
 }

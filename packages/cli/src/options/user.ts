@@ -12,5 +12,5 @@ export function userOf({ user: flag }: UserFlags, { environment }: Context): str
   if (user.includes(':')) return user;
   if (user !== '' && password !== '') return `${user}:${password}`;
   if (flag === undefined) return undefined;
-  throw new UsageError('--user needs a password: give NAME:PASSWORD, or set ETCDCTL_PASSWORD');
+  throw new UsageError('--user requires a password: pass NAME:PASSWORD, or set ETCDCTL_PASSWORD');
 }

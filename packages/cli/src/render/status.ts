@@ -82,7 +82,7 @@ export function whereOf({ spec }: FaultRecord): string {
 
 /** When a fault ends: "in 8 s", or not by itself. */
 export function endOf({ until }: FaultRecord, wallTime: number): string {
-  if (until === null) return 'by heal';
+  if (until === null) return 'when healed';
   return `in ${Math.max(0, Math.ceil((Date.parse(until) - wallTime) / 1000))} s`;
 }
 
@@ -100,12 +100,12 @@ function otherLines({ otherMembers = [] }: ClusterStatus): readonly string[] {
   const names = otherMembers.map(({ id, name, peerUrls, learner, raft }) => {
     const called = name === '' ? (peerUrls[0] ?? id) : name;
     const facts = [
-      ...(learner === true ? ['a learner'] : []),
-      ...(raft === null ? ['no answer'] : raft.role === 'leader' ? ['leads'] : []),
+      ...(learner === true ? ['learner'] : []),
+      ...(raft === null ? ['no response'] : raft.role === 'leader' ? ['leader'] : []),
     ];
     return facts.length === 0 ? called : `${called} (${facts.join(', ')})`;
   });
-  const what = count === 1 ? 'member that is no node' : 'members that are no nodes';
+  const what = count === 1 ? 'member that is not a node' : 'members that are not nodes';
   return [`${count} more ${what} of this cluster: ${names.join(', ')}`];
 }
 
@@ -113,7 +113,7 @@ function waitingLines({ nodes }: ClusterStatus): readonly string[] {
   const names = nodes.filter((node) => node.waitsForQuorum === true).map(({ name }) => name);
   if (names.length === 0) return [];
   return [
-    `waiting: ${names.join(' ')} · a restarted member serves no client until it has had a quorum`,
+    `waiting: ${names.join(' ')} · a restarted member serves clients only after it has joined a quorum`,
   ];
 }
 
@@ -152,10 +152,10 @@ function faultLines({ faults, wallTime }: StatusView, { terminal }: Context): re
     ]);
   const rows = rowsWith(Infinity);
   const tooMuch = terminal.screen ? Math.max(0, widthOf(rows) - terminal.width) : 0;
-  if (tooMuch === 0) return ['faults in force', ...lines(rows)];
+  if (tooMuch === 0) return ['active faults', ...lines(rows)];
   // Of many links the first ones tell enough: `fault ls` names all.
   const longest = Math.max(...faults.map((fault) => whereOf(fault).length));
-  return ['faults in force', ...lines(rowsWith(longest - tooMuch))];
+  return ['active faults', ...lines(rowsWith(longest - tooMuch))];
 }
 
 function lines(rows: readonly (readonly string[])[]): readonly string[] {
@@ -240,19 +240,19 @@ const shownMax = 20;
 
 /** fleet's units. Those that are only stored are left out, as are all where there are none. */
 function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[] {
-  if (fleet === null) return ['fleet', '  no store tells of its units now, and none is placed'];
+  if (fleet === null) return ['fleet', '  the store is unavailable, so units cannot be listed or scheduled'];
   const { units } = fleet;
   const wanted = units.filter((unit) => unit.wanted !== 'inactive');
   if (wanted.length === 0) return [];
   const shown = wide ? wanted : wanted.slice(0, shownMax);
   const left = wanted.length - shown.length;
   const rows = table(shown.map((unit) => [`  ${unit.name}`, placeOf(unit)])).split('\n');
-  return ['fleet', ...rows, ...(left === 0 ? [] : [`  and ${left} more: -o wide shows them`])];
+  return ['fleet', ...rows, ...(left === 0 ? [] : [`  and ${left} more; use -o wide to show all`])];
 }
 
 /** "running on w1", "running on n1 w1, failed on w2", "nowhere: ...". */
 function placeOf({ places, why }: FleetUnit): string {
-  if (places.length === 0) return `nowhere: ${why ?? 'it is not to run'}`;
+  if (places.length === 0) return `not scheduled: ${why ?? 'it has not been started'}`;
   const nodes = new Map<string, string[]>();
   for (const { node, sub } of places) nodes.set(sub, [...(nodes.get(sub) ?? []), node]);
   return [...nodes].map(([state, names]) => `${state} on ${names.join(' ')}`).join(', ');

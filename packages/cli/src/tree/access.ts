@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { SshFlags } from '../commands/access.js';
 import type { CommonOptions } from '../options/forms.js';
 import type { Context } from '../context/context.js';
-import { addName, collect } from './options.js';
+import { addName, collect, nodeHelp } from './options.js';
 import { sshOption } from '../words/ssh-words.js';
 
 const load = () => import('../commands/access.js');
@@ -13,16 +13,20 @@ export function addAccess(program: Command, context: Context, exit: (code: numbe
   addName(
     program
       .command('exec')
-      .description('run a command on a node: exec NODE [-n NAME] -- CMD')
-      .argument('<node>', 'a node or a role')
-      .argument('<command...>', 'the command; what begins with -- or here is its own')
+      .description('run a command on a node: exec NODE [-n NAME] -- COMMAND')
+      .argument('<node>', nodeHelp)
+      .argument('<command...>', 'the command to run; all remaining arguments are passed to it')
       .addHelpText(
         'after',
         `
-The exit code is the command's. In a container it runs inside, as root. On a node that is plain processes
-it sees the node's /etc, /var, /tmp and so on in place of this machine's, with your home and working
-folder in between, and begins in the node's root. A program that lies only on this machine sees this
-machine, with the node's environment.`,
+Exits with the exit code of the command.
+
+On a container node, the command runs inside the container, as root.
+
+On a process node, the command starts in the node's root directory. It sees the
+node's /etc, /var, /tmp and so on instead of this machine's; your home and
+working directories remain visible. A program that exists only on this machine
+sees this machine's files, with the node's environment variables.`,
       ),
   ).action(async (target: string, words: readonly string[], flags: CommonOptions) =>
     exit(await (await load()).runExec(target, words, flags, context)),
@@ -30,30 +34,34 @@ machine, with the node's environment.`,
   addName(
     program
       .command('shell')
-      .description('a shell on a node')
-      .argument('<node>', 'a node or a role'),
+      .description('open a shell on a node')
+      .argument('<node>', nodeHelp),
   ).action(async (target: string, flags: CommonOptions) =>
     exit(await (await load()).runShell(target, flags, context)),
   );
   addName(
     program
       .command('ssh')
-      .description('log in to a node as core, or run a command there, by ssh')
-      .argument('<node>', 'a node or a role')
-      .argument('[command...]', 'as ssh takes it: joined by spaces for the shell of the node')
+      .description('log in to a node over SSH as user core, or run a command there')
+      .argument('<node>', nodeHelp)
+      .argument('[command...]', 'the command to run; as with ssh, the arguments are joined with spaces and passed to the shell on the node')
       .usage('[options] [ssh options] <node> [ssh options] [command...]')
       .addOption(new Option(`${sshOption} <word>`).argParser(collect).hideHelp())
       .addHelpText(
         'after',
         `
-Takes the options of ssh(1), before the node or behind it; only -n is the name of the cluster here.
-  corral ssh n1 -L 8080:localhost:80        port 8080 of this machine leads to port 80 of n1
-  corral ssh -N -D 1080 n1                  a SOCKS proxy into the network of the cluster, no shell
-  corral ssh n1 -R 9000:localhost:9000      the other way round
+Accepts the options of ssh(1), before or after the node name. The exception is
+-n, which selects the cluster.
+
+Examples:
+  corral ssh n1 -L 8080:localhost:80      # forward local port 8080 to port 80 on n1
+  corral ssh -N -D 1080 n1                # SOCKS proxy into the cluster, no shell
+  corral ssh n1 -R 9000:localhost:9000    # forward port 9000 on n1 to this machine
   corral ssh -o ServerAliveInterval=5 n1 uptime
 
-Containers only: nodes that are plain processes have no sshd. The cluster's own key is used besides
-yours; the keys of nodes are remembered in the folder of the cluster, not in ~/.ssh/known_hosts.`,
+Works with container nodes only, because process nodes have no sshd. The
+cluster's own key is offered in addition to yours. Host keys are stored in the
+cluster's directory, not in ~/.ssh/known_hosts.`,
       ),
   ).action(async (target: string, words: readonly string[], flags: SshFlags) =>
     exit(await (await load()).runSsh(target, words, flags, context)),
@@ -61,14 +69,18 @@ yours; the keys of nodes are remembered in the folder of the cluster, not in ~/.
   addName(
     program
       .command('cp')
-      .description('copy files and folders between nodes and this machine: cp n1:/etc/hostname .')
+      .description('copy files and directories between nodes and this machine: cp n1:/etc/hostname .')
       .argument('<source>', 'PATH, NODE:PATH, or - for a tar archive on stdin')
       .argument('<target>', 'PATH, NODE:PATH, or - for a tar archive on stdout')
       .addHelpText(
         'after',
         `
-A source goes into a folder that is there under its own name, FOLDER/. as its content; else the target
-is its new name. Modes are kept, links stay links, owners are those of the target.`,
+If the target is an existing directory, the source is copied into it. Otherwise
+the target is the name of the copy. Use DIR/. as the source to copy only the
+contents of a directory.
+
+Permissions and symbolic links are preserved. Ownership is not: the copies
+belong to the user on the target side.`,
       ),
   ).action(async (source: string, target: string, flags: CommonOptions) =>
     (await import('../commands/copy.js')).runCopy(source, target, flags, context),

@@ -10,22 +10,25 @@ export function addDev(program: Command, context: Context, exit: (code: number) 
     addName(
       program
         .command('dev')
-        .description('put a component from the working tree into running nodes')
+        .description('build a component from the working tree and roll it out to the running nodes')
         .argument('[component]', componentWords.join(', '))
-        .argument('[nodes...]', 'names or roles (default: all that run it)')
-        .option('-w, --watch', 'again at each change of a source, until Ctrl-C')
-        .option('--reset', 'take such code away again: dev --reset [component] [nodes...]')
-        .option('--from <dir>', 'another working tree than that of this program')
-        .option('--check', 'look at types, too, and wait for what they say')
-        .option('--no-check', 'with --watch: do not look at types beside')
-        .option('--timeout <duration>', 'give up after; with --watch, on each change')
+        .argument('[nodes...]', 'node names or roles (default: all nodes that run the component)')
+        .option('-w, --watch', 'rebuild and roll out whenever a source file changes, until Ctrl-C')
+        .option('--reset', 'restore the installed code: dev --reset [component] [nodes...]')
+        .option('--from <dir>', 'the working tree to build from (default: the one that contains this command)')
+        .option('--check', 'also run the type checker, and wait for its result')
+        .option('--no-check', 'with --watch: do not run the type checker in the background')
+        .option('--timeout <duration>', 'timeout for the rollout; with --watch, for each rollout')
         .addHelpText(
           'after',
           `
-The component is built from packages/*/src, and put into one node after the other: workers first, the
-leader last. Each must be up and caught up before the next one, and the cluster as well as before;
-otherwise that node gets the code back that it had. With --check or --watch errors of types are told;
-they stop nothing. corral status -o wide shows which node runs which code.`,
+The component is built from packages/*/src and rolled out one node at a time:
+workers first, the leader last. The rollout continues only when the node is up
+and has caught up, and the cluster is as healthy as before. Otherwise that node
+is rolled back to its previous code.
+
+With --check or --watch, type errors are reported but do not stop the rollout.
+To see which code each node runs, use corral status -o wide.`,
         ),
     ),
   ).action(async (component: string | undefined, nodes: readonly string[], flags: DevFlags) =>

@@ -8,23 +8,24 @@ export function addExport(program: Command, context: Context): void {
   const command = program
     .command('export')
     .description(
-      'write a cluster as a file for an engine that runs it on other machines, or its data',
+      'export a cluster as deployment files for other machines, or export its data',
     )
-    .argument('[target]', 'compose, swarm, kubernetes or cloud-config; without one, the data alone')
-    .argument('[name]', 'name of the cluster')
+    .argument('[target]', 'compose, swarm, kubernetes or cloud-config; omit it to export only the data')
+    .argument('[name]', 'cluster name')
     .option(
       '--store <store>',
-      'what members run there: corral or etcd (the store that they run here unless told otherwise)',
+      'what the exported members run: corral or etcd (default: the same as in this cluster)',
     )
     .option(
       '--data <dir>',
-      'write its data into this new folder, and let the new cluster begin with them',
+      'write the data to this new directory; the exported cluster starts from it',
     )
-    .option('--out <dir>', 'write the files into this folder instead of stdout');
+    .option('--out <dir>', 'write the files to this directory instead of stdout');
   addOutput(addName(command))
     .addHelpText(
       'after',
       `
+Examples:
   corral export compose > compose.yaml
   corral export --store etcd --data default.etcd && etcd --data-dir default.etcd`,
     )

@@ -10,20 +10,20 @@ export function addImages(program: Command, context: Context): void {
   const image = program
     .command('image')
     .helpCommand(false)
-    .description('images of nodes and of single components: build, load, ls, rm');
+    .description('manage the container images of nodes and components: build, load, ls, rm');
   addTalk(
     addOutput(
       image
         .command('build')
-        .description('build what is not there yet; a registry is asked where no Debian can be made')
+        .description('build missing images; the base image is pulled from a registry only if Debian cannot be built locally')
         .argument('[targets...]', `node, ${componentImages.join(', ')}, cli, cluster; or all`)
-        .option('--mirror <url>', 'the mirror of Debian to take packages from')
-        .option('--base <image>', 'build on this image, which has Node and apt')
+        .option('--mirror <url>', 'the Debian mirror to download packages from')
+        .option('--base <image>', 'the base image; it must contain Node and apt')
         .option(
           '--pull',
-          'fetch the base image first (node:24-bookworm-slim unless --base names it)',
+          'pull the base image first (--base, or else node:24-bookworm-slim)',
         )
-        .option('--no-pull', 'ask no registry, whatever is missing'),
+        .option('--no-pull', 'never contact a registry'),
     ),
   ).action(async (targets: readonly string[], flags: BuildFlags) =>
     (await import('../commands/image.js')).runImageBuild(targets, flags, context),
@@ -32,13 +32,13 @@ export function addImages(program: Command, context: Context): void {
     addOutput(
       image
         .command('load')
-        .description('take images from an archive of docker save; "-" is stdin')
-        .argument('<file>'),
+        .description('load images from an archive created by docker save')
+        .argument('<file>', 'the archive, or - for stdin'),
     ),
   ).action(async (file: string, flags: CommonOptions) =>
     (await import('../commands/image.js')).runImageLoad(file, flags, context),
   );
-  addTalk(addListOutput(addList(image, 'images of Corral on the engine'))).action(
+  addTalk(addListOutput(addList(image, "list Corral's images"))).action(
     async (flags: CommonOptions) =>
       (await import('../commands/image.js')).runImageList(flags, context),
   );
@@ -47,8 +47,8 @@ export function addImages(program: Command, context: Context): void {
       image
         .command('rm')
         .description('remove images by target, tag or reference')
-        .argument('[names...]')
-        .option('--all', 'all of them, with the Debian they are made on'),
+        .argument('[names...]', 'the images to remove')
+        .option('--all', "remove all of Corral's images, including their Debian base image"),
     ),
   ).action(async (names: readonly string[], flags: RemoveFlags) =>
     (await import('../commands/image.js')).runImageRemove(names, flags, context),

@@ -14,21 +14,21 @@ export function addInspect(program: Command, context: Context, exit: Exit): void
     program
       .command('logs')
       .alias('log')
-      .description('logs of nodes in the order of time, by default of all stores')
-      .argument('[nodes...]', 'names or roles; or the name of the cluster')
-      .option('-f, --follow', 'go on as they grow')
-      .option('--unit <unit>', 'which unit: etcd2, fleet.service', 'etcd2.service')
-      .option('--grep <expression>', 'only matching lines')
-      .option('--since <duration>', 'only what is younger, for instance 5m')
+      .description('show node logs merged by time (default: the etcd log of every node)')
+      .argument('[nodes...]', 'node names or roles, or a cluster name')
+      .option('-f, --follow', 'keep printing new lines')
+      .option('--unit <unit>', 'the unit whose log to show, such as etcd2 or fleet.service', 'etcd2.service')
+      .option('--grep <expression>', 'show only lines that match this regular expression')
+      .option('--since <duration>', 'show only lines newer than this, such as 5m')
       .option(
         '--tail <lines>',
-        'only so many of the last ones, or all (default: all; with -f on a terminal 20)',
+        'number of most recent lines to show, or "all" (default: all, or 20 with -f on a terminal)',
       )
       .option(
         '--events',
-        'also faults, elections and nodes that come and go (default: with -f on a terminal)',
+        'also show cluster events: faults, elections, and nodes going up or down (default: on with -f on a terminal)',
       )
-      .option('--no-events', 'lines of logs alone'),
+      .option('--no-events', 'do not show cluster events'),
   ).action(async (nodes: readonly string[], flags: LogFlags) =>
     (await import('../commands/logs/logs.js')).runLogs(nodes, flags, context, exit),
   );
@@ -36,16 +36,16 @@ export function addInspect(program: Command, context: Context, exit: Exit): void
   addName(
     program
       .command('env')
-      .description('variables for etcd clients: eval "$(corral env)"')
+      .description('print environment variables for etcd clients: eval "$(corral env)"')
       .argument(
         '[node]',
-        'its address first, in containers also DOCKER_HOST for its engine; or the name of the cluster',
+        'the node to list first, or a cluster name. For a container node that runs Docker, DOCKER_HOST is set too',
       )
       .option(
         '--api <version>',
-        'for clients of v2 or v3 (default: v3 where the members are real etcds, else v2)',
+        'set ETCDCTL_API for v2 or v3 (default: v3 if the members are real etcd up to 3.5, otherwise unset)',
       )
-      .option('--unset', 'take them away'),
+      .option('--unset', 'print commands that unset the variables'),
   ).action(async (target: string | undefined, flags: EnvFlags) =>
     (await import('../commands/etcdctl/etcdctl.js')).runEnv(target, flags, context),
   );
@@ -54,24 +54,24 @@ export function addInspect(program: Command, context: Context, exit: Exit): void
       program
         .command('wait')
         .description('wait for a condition: ready, leader, converged, key/PATH, unit/UNIT=STATE')
-        .argument('[condition]', 'the same as --for; or the name of the cluster')
-        .option('--for <condition>', 'one of these, as unit/web@1=running', 'ready')
-        .option('--timeout <duration>', 'give up after', '60s'),
+        .argument('[condition]', 'the condition (same as --for), or a cluster name')
+        .option('--for <condition>', 'the condition to wait for, such as unit/web@1=running', 'ready')
+        .option('--timeout <duration>', 'how long to wait', '60s'),
     ),
   ).action(async (condition: string | undefined, flags: WaitFlags) =>
     (await import('../commands/wait.js')).runWait(condition, flags, context),
   );
   addTalk(
     addOutput(
-      program.command('version').description('versions of Corral and of what it claims to be'),
+      program.command('version').description('show the versions of Corral and Node, and the etcd versions that Corral reports'),
     ),
   ).action(async (flags: CommonOptions) =>
     (await import('../commands/help/help.js')).runVersion(flags, context),
   );
   program
     .command('help')
-    .description('help for a command, or for an error: help node add, help E_PORT_TAKEN')
-    .argument('[topic...]', 'a command, the id of an error, or "errors"')
+    .description('show help for a command or an error: help node add, help E_PORT_TAKEN')
+    .argument('[topic...]', 'a command, an error ID, or "errors" to list all errors')
     .action(async (topic: readonly string[]) =>
       (await import('../commands/help/help.js')).runHelp(topic, program, context),
     );
@@ -81,19 +81,19 @@ function addPrograms(program: Command, context: Context, exit: Exit): void {
   const add = (name: string, what: string): Command =>
     program
       .command(name)
-      .description(`${what} (-n NAME before its own words)`)
-      .option('-n, --name <name>', 'name of the cluster')
-      .argument('[words...]')
+      .description(`${what} (put -n NAME before its arguments)`)
+      .option('-n, --name <name>', 'cluster name')
+      .argument('[args...]')
       .allowUnknownOption()
       .passThroughOptions()
       .helpOption(false);
-  add('etcdctl', 'the client of etcd against the cluster, for both APIs').action(
+  add('etcdctl', 'run etcdctl against the cluster, with the v2 or v3 API').action(
     async (words: readonly string[], flags: CommonOptions) =>
       exit(
         await (await import('../commands/etcdctl/etcdctl.js')).runEtcdctl(words, flags, context),
       ),
   );
-  add('fleetctl', 'the client of fleet against the cluster, with unit files of this folder').action(
+  add('fleetctl', 'run fleetctl against the cluster, with unit files from the current directory').action(
     async (words: readonly string[], flags: CommonOptions) =>
       exit(await (await import('../commands/fleetctl.js')).runFleetctl(words, flags, context)),
   );

@@ -25,61 +25,61 @@ export function addLifecycle(program: Command, context: Context, exit: Exit): vo
   addUp(program, context);
   const down = program
     .command('down')
-    .description('remove a cluster and everything it made')
-    .argument('[name]', 'name of the cluster')
-    .option('--all', 'all clusters')
-    .option('--if-exists', 'no cluster of that name is no error');
+    .description('remove a cluster, its data and everything else it created')
+    .argument('[name]', 'cluster name')
+    .option('--all', 'remove all clusters')
+    .option('--if-exists', 'do not fail if the cluster does not exist');
   addConsent(addOutput(addName(down))).action(async (name: string | undefined, flags: DownFlags) =>
     (await import('../commands/down.js')).runDown(name, flags, context),
   );
   const start = program
     .command('start')
-    .description('bring a stopped cluster back with its data')
-    .argument('[name]', 'name of the cluster')
-    .option('--timeout <duration>', 'give up after, and stop it again');
+    .description('start a stopped cluster with its data')
+    .argument('[name]', 'cluster name')
+    .option('--timeout <duration>', 'fail after this long, and stop the cluster again');
   addOutput(addName(start)).action(
     async (name: string | undefined, flags: CommonOptions & { readonly timeout?: string }) =>
       (await import('../commands/up/up.js')).runStart(name, flags, context),
   );
   const stop = program
     .command('stop')
-    .description('end all processes of a cluster; its data stay')
-    .argument('[name]', 'name of the cluster');
+    .description('stop all processes of a cluster and keep its data')
+    .argument('[name]', 'cluster name');
   addOutput(addName(stop)).action(async (name: string | undefined, flags: CommonOptions) =>
     (await import('../commands/down.js')).runStop(name, flags, context),
   );
   const reset = program
     .command('reset')
     .description(
-      'make a cluster as it was after its boot: all nodes up, nothing broken, no keys but those of --from',
+      'reset a cluster to its state after boot: all nodes up, no faults, no keys except those loaded with --from',
     )
-    .argument('[name]', 'name of the cluster')
+    .argument('[name]', 'cluster name')
     .option(...userOption);
   addOutput(addName(reset)).action(async (name: string | undefined, flags: UserFlags) =>
     (await import('../commands/reset.js')).runReset(name, flags, context),
   );
   const status = program
     .command('status')
-    .description('who leads, who lags, who is missing and why')
-    .argument('[name]', 'name of the cluster')
-    .option('-w, --watch', 'show it again whenever it changes');
+    .description('show the leader, replication lag, missing nodes and active faults')
+    .argument('[name]', 'cluster name')
+    .option('-w, --watch', 'print the status again whenever it changes');
   addListOutput(addName(status)).action(async (name: string | undefined, flags: StatusFlags) =>
     (await import('../commands/status.js')).runStatus(name, flags, context, exit),
   );
   const open = program
     .command('open')
-    .description('the cluster in a browser: who leads, what is broken, and buttons to break more')
-    .argument('[name]', 'name of the cluster');
+    .description('open the dashboard in a browser, to watch the cluster and inject faults')
+    .argument('[name]', 'cluster name');
   addName(open).action(async (name: string | undefined, flags: CommonOptions) =>
     (await import('../commands/open.js')).runOpen(name, flags, context),
   );
-  addTalk(addListOutput(addList(program, 'all clusters'))).action(async (flags: CommonOptions) =>
+  addTalk(addListOutput(addList(program, 'list clusters'))).action(async (flags: CommonOptions) =>
     (await import('../commands/status.js')).runList(flags, context),
   );
   const gc = program
     .command('gc')
-    .description('remove what killed commands left behind')
-    .option('--dry-run', 'only say what would go');
+    .description('remove processes, containers and directories left by killed commands')
+    .option('--dry-run', 'show what would be removed, without removing it');
   addTalk(addOutput(gc)).action(async (flags: CommonOptions & { readonly dryRun?: boolean }) =>
     (await import('../commands/down.js')).runGc(flags, context),
   );
@@ -88,39 +88,39 @@ export function addLifecycle(program: Command, context: Context, exit: Exit): vo
 function addUp(program: Command, context: Context): void {
   const up = program
     .command('up')
-    .description('boot a cluster: 3 central nodes and 2 workers unless told otherwise')
-    .argument('[name]', 'name of the cluster')
-    .option('--runtime <runtime>', 'auto, process or docker (auto unless told otherwise)')
-    .option('--central <n>', 'central nodes (3, or as many as the preset has)')
-    .option('--workers <n>', 'workers (2, or as many as the preset has)')
-    .option('--cloud-config <role=file>', 'cloud-config of a role (central, worker)', collect, [])
+    .description('boot a cluster (default: 3 central nodes, which are etcd members, and 2 workers, which run proxies)')
+    .argument('[name]', 'cluster name')
+    .option('--runtime <runtime>', 'how nodes run: process, docker or auto (default: auto, which uses containers if Docker and the node image are available)')
+    .option('--central <n>', 'number of central nodes (default: 3, or as in the preset)')
+    .option('--workers <n>', 'number of workers (default: 2, or as in the preset)')
+    .option('--cloud-config <role=file>', 'the cloud-config for a role, as central=FILE or worker=FILE; repeatable', collect, [])
     .option(
       '--preset <name>',
-      'an architecture of the CoreOS guide. laptop: one machine with a Docker engine; dev: three ' +
-        'machines alike, with etcd and fleet; easy: one machine with etcd, two workers with fleet; ' +
+      'a cluster architecture from the CoreOS guide. laptop: one machine with a Docker daemon; dev: three ' +
+        'identical machines with etcd and fleet; easy: one machine with etcd, two workers with fleet; ' +
         'production: three machines with etcd and fleet, two workers with fleet',
     )
     .option(
       '--store <store>',
-      'what central nodes run. corral: the store of Corral; etcd: the etcd 3.4 or later that this ' +
-        'machine has (the first unless told otherwise)',
+      "what the central nodes run. corral: Corral's etcd; etcd: the real etcd on PATH, version 3.4 or " +
+        'later (default: corral)',
     )
     .option(
       '--enable-v3',
-      'changes nothing for new clusters; one of an older version gets the v3 API with it',
+      'add the v3 API to a cluster created by an older version of Corral; new clusters always have it',
     )
     .option(
-      '--failover <way>',
-      'what clients see when the leader is lost. etcd: lost requests fail as with etcd, and elections ' +
-        'wait; quick: as little as can be (etcd unless told otherwise)',
+      '--failover <mode>',
+      'behavior when the leader is lost. etcd: as in etcd, requests in flight fail and the election waits ' +
+        'for its timeout; quick: requests are retried and a killed leader is replaced immediately (default: etcd)',
     )
     .option(...portOption)
-    .option('--ignore-unknown', 'unknown keys in a cloud-config are warnings')
-    .option('--strict', 'end with 8 when parts of a cloud-config failed; the cluster stays')
-    .option('--recreate', 'remove a cluster of this name first, with its data')
-    .option('--no-pull', 'ask no registry for the image of container nodes')
-    .option('--keep-on-failure', 'leave what was made when the boot fails, to look at it')
-    .option('--timeout <duration>', 'give up after, and undo what was made');
+    .option('--ignore-unknown', 'treat unknown keys in a cloud-config as warnings')
+    .option('--strict', 'exit with 8 if any part of a cloud-config failed; the cluster keeps running')
+    .option('--recreate', 'first remove the existing cluster with this name, including its data')
+    .option('--no-pull', 'never contact a registry for the node image')
+    .option('--keep-on-failure', 'keep the cluster for debugging if the boot fails')
+    .option('--timeout <duration>', 'fail after this long, and undo the boot');
   addConsent(addOutput(addName(addStore(up)))).action(
     async (name: string | undefined, flags: UpFlags) =>
       (await import('../commands/up/up.js')).runUp(name, flags, context),

@@ -3,19 +3,19 @@ import type { Command } from 'commander';
 import type { AddFlags, RemoveFlags } from '../commands/node.js';
 import type { CommonOptions } from '../options/forms.js';
 import type { Context } from '../context/context.js';
-import { addConsent, addList, addListOutput, addName, addOutput, userOption } from './options.js';
+import { addConsent, addList, addListOutput, addName, addOutput, nodeHelp, userOption } from './options.js';
 
 const load = () => import('../commands/node.js');
 
 export function addNodes(program: Command, context: Context): void {
   const node = program.command('node').description('add, remove, start and stop nodes');
   addListOutput(
-    addName(addList(node, 'all nodes')).argument('[name]', 'name of the cluster'),
+    addName(addList(node, 'list the nodes of a cluster')).argument('[name]', 'cluster name'),
   ).action(async (name: string | undefined, flags: CommonOptions) =>
     (await load()).runNodeList(name, flags, context),
   );
   addOutput(
-    addName(node.command('inspect').description('all facts of a node').argument('<node>')),
+    addName(node.command('inspect').description('show the details of a node').argument('<node>', nodeHelp)),
   ).action(async (target: string, flags: CommonOptions) =>
     (await load()).runInspect(target, flags, context),
   );
@@ -23,9 +23,9 @@ export function addNodes(program: Command, context: Context): void {
     addName(
       node
         .command('add')
-        .description('add a worker, or a central node as a new member')
+        .description('add a worker, or add a central node as a new etcd member')
         .option('--role <role>', 'worker or central', 'worker')
-        .option('--timeout <duration>', 'give up after, and take the node back')
+        .option('--timeout <duration>', 'fail after this long, and remove the new node')
         .option(...userOption),
     ),
   ).action(async (flags: AddFlags) => (await load()).runAdd(flags, context));
@@ -35,8 +35,8 @@ export function addNodes(program: Command, context: Context): void {
         node
           .command('rm')
           .alias('remove')
-          .description('remove a node; a central one leaves the cluster')
-          .argument('<node>')
+          .description('remove a node; a central node is also removed from the member list')
+          .argument('<node>', nodeHelp)
           .option(...userOption),
       ),
     ),
@@ -45,7 +45,7 @@ export function addNodes(program: Command, context: Context): void {
   );
   for (const action of ['start', 'stop', 'restart', 'reboot', 'kill'] as const) {
     addOutput(
-      addName(node.command(action).description(`${action} a node`).argument('<node>')),
+      addName(node.command(action).description(`${action} a node`).argument('<node>', nodeHelp)),
     ).action(async (target: string, flags: CommonOptions) =>
       (await load()).runAct(action, target, flags, context),
     );

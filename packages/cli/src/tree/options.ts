@@ -2,19 +2,22 @@
 // of these files, and none of what the commands need.
 import type { Command } from 'commander';
 
+/** Describes an argument that names one node. */
+export const nodeHelp = 'a node name (n1, w2) or a role (leader, follower, worker, any)';
+
 export function addName(command: Command): Command {
-  return addTalk(command.option('-n, --name <name>', 'name of the cluster'));
+  return addTalk(command.option('-n, --name <name>', 'cluster name'));
 }
 
 export function addTalk(command: Command): Command {
   return command
-    .option('-q, --quiet', 'only the result: no progress, no hints')
-    .option('-v, --verbose', 'more facts');
+    .option('-q, --quiet', 'print only the result, without progress or hints')
+    .option('-v, --verbose', 'print more details');
 }
 
 /** Of commands that do something. */
 export function addOutput(command: Command): Command {
-  return command.option('-o, --output <form>', 'table, json or yaml');
+  return command.option('-o, --output <format>', 'output format: table, json or yaml');
 }
 
 /** What lists the things of a noun. */
@@ -24,15 +27,15 @@ export function addList(group: Command, description: string): Command {
 
 /** Of commands that list things. */
 export function addListOutput(command: Command): Command {
-  return command.option('-o, --output <form>', 'table, wide, name, json or yaml');
+  return command.option('-o, --output <format>', 'output format: table, wide, name, json or yaml');
 }
 
 /** Of commands that destroy something. */
 export function addConsent(command: Command): Command {
   return command
-    .option('--dry-run', 'only say what would go')
-    .option('--yes', 'ask nothing')
-    .option('--no-input', 'ask nothing, as without a terminal');
+    .option('--dry-run', 'show what would be done, without changing anything')
+    .option('--yes', 'do not ask for confirmation')
+    .option('--no-input', 'never prompt, as when there is no terminal');
 }
 
 /** The values of an option that may be given several times. */
@@ -45,12 +48,12 @@ export function addStore(command: Command): Command {
   return command
     .option(
       '--from <path>',
-      "begin with data: a snapshot of etcd's v3 API, or the folder of a member that is stopped, of etcd 2.0 to " +
-        '3.7 or of Corral; they stay as they are',
+      'start with existing data: an etcd v3 snapshot, or the data directory of a stopped member (etcd 2.0 to ' +
+        '3.7, or Corral). The source is not modified',
     )
     .option(
       '--set <name=value>',
-      "a setting of all members, by etcd's flag or variable, such as quota-backend-bytes=16777216",
+      'set an etcd flag or environment variable on all members, such as quota-backend-bytes=16777216; repeatable',
       collect,
       [],
     );
@@ -59,27 +62,27 @@ export function addStore(command: Command): Command {
 /** `run` and `try` have these two alike. */
 export const kubernetesOption = [
   '--kubernetes',
-  'an API server of Kubernetes on the cluster, in KUBECONFIG and for envtest',
+  'run a Kubernetes API server on the cluster; tests reach it through KUBECONFIG or envtest',
 ] as const;
 export const controllersOption = [
   '--controllers',
-  'with --kubernetes: its controllers and scheduler, and nodes that accept every pod',
+  'with --kubernetes: also run the built-in controllers and the scheduler, with simulated nodes that accept every pod',
 ] as const;
 
 /** Of `up`, `run` and `try`. */
 export const portOption = [
   '--port <number>',
-  'also serve the cluster at this port of localhost, which always leads to a living member; repeatable',
+  'also listen on this localhost port, and forward each connection to a live member; repeatable',
   collect,
 ] as const;
 
 export const envOption = [
   '--env <name=template>',
-  "set your project's own variable from {urls}, {url}, {host} and {port}, as in 'ETCD={host}:{port}'; repeatable",
+  "set an environment variable for your tests. The template may contain {urls}, {url}, {host} and {port}, as in 'ETCD={host}:{port}'; repeatable",
   collect,
 ] as const;
 
 export const userOption = [
   '--user <name:password>',
-  'root credentials, when authentication is on (default: $ETCDCTL_USER)',
+  'root credentials, if authentication is enabled (default: $ETCDCTL_USER)',
 ] as const;

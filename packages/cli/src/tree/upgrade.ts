@@ -9,21 +9,22 @@ export function addUpgrade(program: Command, context: Context): void {
     addName(
       program
         .command('upgrade')
-        .description('boot all nodes from another system, one after the other')
-        .option('--to <image>', 'the image of container nodes (default: that of this installation)')
+        .description('reboot the nodes into a new system (image or programs), one at a time')
+        .option('--to <image>', 'the new image for container nodes (default: the image of this installation)')
         .option(
           '--from <dir>',
-          'a working tree, whose programs nodes run instead of installed ones',
+          'run the programs of this working tree instead of the installed ones',
         )
-        .option('--plan', 'show what will happen, or how far an upgrade is, and change nothing')
-        .option('--no-pull', 'ask no registry for what an image is made of')
-        .option('--timeout <duration>', 'give up after, and finish the node under way')
+        .option('--plan', 'show the plan, or the progress of a running upgrade, without changing anything')
+        .option('--no-pull', 'never contact a registry when building the image')
+        .option('--timeout <duration>', 'fail after this long; the node in progress is finished first')
         .addHelpText(
           'after',
           `
-Workers boot first, the leader last. Each node waits until the store can miss it, and takes the reboot lock
-of locksmith. It keeps the new system when it is as well as before; otherwise it gets back the one that it had,
-and the upgrade ends.`,
+Workers reboot first, the leader last. Each node waits until the cluster can
+tolerate its absence, and acquires locksmith's reboot lock. A node keeps the new
+system if it is as healthy as before. Otherwise it is rolled back, and the
+upgrade stops.`,
         ),
     ),
   ).action(async (flags: UpgradeFlags) =>

@@ -17,10 +17,10 @@ export const settleMs = 5_000;
 /** Names the leader after the loss of `lost`, and since when; it may be `lost`, which came back. */
 export function succession(status: ClusterStatus, begun: number, lost: string | undefined): string {
   const leader = status.nodes.find((node) => node.name === status.leader);
-  if (leader === undefined) return ' · nobody is seen to lead';
-  if (leader.name === lost) return ` · ${lost} leads`;
+  if (leader === undefined) return ' · no leader observed';
+  if (leader.name === lost) return ` · ${lost} is the leader`;
   const ms = Math.round(performance.now() - begun);
-  return ` · ${leader.name} leads, term ${leader.raft?.term ?? 0}, seen ${ms} ms after`;
+  return ` · ${leader.name} is the leader, term ${leader.raft?.term ?? 0}, observed after ${ms} ms`;
 }
 
 /** The status with what people want beside it. */
@@ -42,6 +42,6 @@ export async function report(
   show(context, ` ${what}\n${text}`);
   if (flags.quiet !== true && !isSettled(status, undefined)) {
     const command: Remedy = `corral status --watch${nameFlag(cluster.name)}`;
-    tell(context, `not settled yet; to see how it goes on: ${command}\n`);
+    tell(context, `the cluster has not settled yet; to watch it: ${command}\n`);
   }
 }

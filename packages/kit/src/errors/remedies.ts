@@ -67,6 +67,8 @@ type Words =
   | `${'add' | 'ask' | 'check' | 'choose' | 'compare' | 'correct' | 'free' | 'give' | 'heal'} ${string}`
   | `${'install' | 'keep' | 'leave' | 'make' | 'name' | 'put' | 'read' | 'report' | 'run'} ${string}`
   | `${'set' | 'start' | 'stop' | 'upgrade' | 'use' | 'work' | 'write'} ${string}`
+  | `${'change' | 'create' | 'delete' | 'fix' | 'increase' | 'omit' | 'pass' | 'remove'} ${string}`
+  | `${'rename' | 'replace' | 'restart' | 'retry' | 'specify' | 'wait'} ${string}`
   | `${'dev --watch' | 'etcd2' | 'for a lossy link,' | 'reads' | 'the command' | '$private_ipv4'} ${string}`
   | `unset DOCKER_HOST if ${string}`
   | `--${string}`;

@@ -81,7 +81,7 @@ export function requireRunning({ name, state }: StatusView['status']): void {
 }
 
 function stopped(cluster: string): ClusterError {
-  return new ClusterError('E_FAILED', `"${cluster}" is stopped: no store answers`, {
+  return new ClusterError('E_FAILED', `"${cluster}" is stopped, so no member is reachable`, {
     remedies: [`corral start ${cluster}`],
   });
 }
@@ -92,7 +92,7 @@ export async function explainFailure(cluster: Cluster, context: Context): Promis
   if (view?.status.state !== 'no-quorum') return;
   const { missing } = explainMissing(view);
   const nodes = missing.map(({ node, why, remedy }) => `${node} ${why} (fix: ${remedy})`);
-  const why = nodes.length === 0 ? 'an election is under way' : nodes.join(', ');
+  const why = nodes.length === 0 ? 'an election is in progress' : nodes.join(', ');
   tell(context, `corral: "${cluster.name}" has no quorum: ${why}\n`);
 }
 
@@ -201,7 +201,7 @@ async function engineOf(
       ({ name, cloudConfig }) => name === node.name && /docker/.test(cloudConfig.text),
     );
     if (isAskedFor)
-      tell(context, `corral: docker stays with the engine of this machine: ${error.message}\n`);
+      tell(context, `corral: DOCKER_HOST still points to this machine's Docker daemon: ${error.message}\n`);
     return undefined;
   }
 }

@@ -24,12 +24,12 @@ export async function explainApi(
   try {
     if (api === '2' && code === refusedCode) {
       const line = await lineOfV3(cluster, read);
-      if (line !== undefined) tell(context, `corral: the v3 API has that: ${line}\n`);
+      if (line !== undefined) tell(context, `corral: that key exists in the v3 API: ${line}\n`);
     }
     // For v3 an empty answer is none to complain of: no script has to wait for a hint.
     if (api === '3' && code === 0 && context.terminal.live) {
       const line = await lineOfV2(cluster, read);
-      if (line !== undefined) tell(context, `corral: the v2 API has that: ${line}\n`);
+      if (line !== undefined) tell(context, `corral: that key exists in the v2 API: ${line}\n`);
     }
   } catch {
     // It asks for a user, or nobody answers: etcdctl has said enough.

@@ -23,7 +23,7 @@ export function runHelp(topic: readonly string[], program: Command, context: Con
   const id = ids.find((one) => one === first.toUpperCase());
   if (id !== undefined && rest.length === 0) show(context, explain(id, explanations[id], context));
   else if (first === 'errors') show(context, listErrors());
-  else if (/^E_/i.test(first)) throw unknownTopic(first, ids, 'All ids: corral help errors');
+  else if (/^E_/i.test(first)) throw unknownTopic(first, ids, 'To list all error IDs: corral help errors');
   else commandOf(topic, program).outputHelp();
 }
 
@@ -49,17 +49,16 @@ function explain(
 ): string {
   const c = colours(context, 'stdout');
   const width = Math.min(helpWidthMax, context.terminal.width);
+  const item = (text: string): string => `  - ${wrap(text, width, '    ').trimStart()}`;
   // A command that is to be copied is one line.
-  const remedies = todo.map(
-    (one) => `  - ${one.includes('  # ') ? one : wrap(one, width, '    ').trimStart()}`,
-  );
+  const remedies = todo.map((one) => (one.includes('  # ') ? `  - ${one}` : item(one)));
   return [
     `${c.bold(id)}  (exit code ${exitCode})`,
     '',
     wrap(means, width),
     '',
-    'When it comes',
-    wrap(when, width, '  '),
+    'When it occurs',
+    ...when.map(item),
     '',
     'What to do',
     ...remedies,
@@ -70,7 +69,7 @@ function explain(
 function listErrors(): string {
   const sorted = [...ids].sort((a, b) => explanations[a].exitCode - explanations[b].exitCode);
   const rows = sorted.map((id) => [id, String(explanations[id].exitCode), explanations[id].means]);
-  return `${table([['ID', 'EXIT', 'MEANS'], ...rows])}\n`;
+  return `${table([['ID', 'EXIT', 'DESCRIPTION'], ...rows])}\n`;
 }
 
 function commandOf(topic: readonly string[], program: Command): Command {
@@ -78,7 +77,7 @@ function commandOf(topic: readonly string[], program: Command): Command {
   for (const word of topic) {
     const names = command.commands.map((one) => one.name());
     const next = commandNamed(command, word);
-    if (next === undefined) throw unknownTopic(word, names, 'All commands: corral help');
+    if (next === undefined) throw unknownTopic(word, names, 'To list all commands: corral help');
     command = next;
   }
   return command;
@@ -87,5 +86,5 @@ function commandOf(topic: readonly string[], program: Command): Command {
 function unknownTopic(word: string, known: readonly string[], otherwise: Hint): UsageError {
   const asked = /^E_/i.test(word) ? word.toUpperCase() : word;
   const hint = didYouMean(asked, known) ?? otherwise;
-  return new UsageError(`help has nothing on ${word}. ${hint}`, { near: near(asked, known) });
+  return new UsageError(`unknown help topic '${word}'. ${hint}`, { near: near(asked, known) });
 }

@@ -79,7 +79,7 @@ function lineOf(event: ClusterEvent): EventLine {
 /** With the number by which a fault is healed. */
 function describe(event: ClusterEvent): string {
   if (event.kind === 'healed') return `fault #${event.fault} healed: ${healStory(event.spec)}`;
-  if (event.kind === 'rollout') return `the nodes get ${event.text}`;
+  if (event.kind === 'rollout') return `rolling out ${event.text}`;
   if (event.kind !== 'fault' || event.fault === null) return titleOf(event);
   return `fault #${event.fault}: ${faultStory(event.spec)}`;
 }

@@ -68,7 +68,7 @@ export async function runLogs(
     const past = (await pastOf(events, flags)).filter(youngerBy(flags));
     const shown = await showKnown({ logs, fits, events: past, tail, isFollowed }, print);
     if (shown.isCut && flags.tail === undefined && isTold) {
-      tell(context, 'earlier lines left out: --tail all shows everything\n');
+      tell(context, 'earlier lines omitted; use --tail all to show them\n');
     }
     const what = `log of ${flags.unit} on ${logs.accesses.map(({ node }) => node).join(' ')}`;
     if (!isFollowed) {
@@ -78,14 +78,14 @@ export async function runLogs(
     }
     if (!logs.seen && isTold) tell(context, `no ${what} yet; waiting for it\n`);
     if (isTold && (await cluster.status({ units: false })).state === 'stopped') {
-      tell(context, `"${cluster.name}" is stopped; waiting for its next start\n`);
+      tell(context, `"${cluster.name}" is stopped; waiting for it to start\n`);
     }
     events?.follow();
     for (;;) {
       await systemClock.sleep(followPauseMs, { signal: context.signal }).catch(() => undefined);
       if (context.signal.aborted) break;
       if (!existsSync(cluster.folder)) {
-        tell(context, `the cluster "${cluster.name}" is gone\n`);
+        tell(context, `the cluster "${cluster.name}" was removed\n`);
         return;
       }
       await showNews({ logs, fits }, events?.more() ?? [], print);
@@ -127,7 +127,7 @@ function lastOf(tail: number, flags: LogFlags, fits: (line: Content) => boolean)
 function refuseCount(name: string | undefined, { home }: Context): void {
   if (name === undefined || !/^\d+$/.test(name) || Cluster.list(home).includes(name)) return;
   throw new UsageError(
-    `-n is the name of a cluster, and none is called ${name}. For the last lines: --tail ${name}`,
+    `-n selects a cluster, and no cluster is named ${name}. To show the last lines, use --tail ${name}`,
   );
 }
 
@@ -164,7 +164,7 @@ function whyNothing({ grep, since }: LogFlags): string {
     ...(grep === undefined ? [] : [`--grep ${grep}`]),
     ...(since === undefined ? [] : [`--since ${since}`]),
   ];
-  return asked.length === 0 ? 'is empty' : `has no line for ${asked.join(' ')}`;
+  return asked.length === 0 ? 'is empty' : `has no lines that match ${asked.join(' ')}`;
 }
 
 /** In a pipe lines of our programs go out as they are: they are data, and may be parsed. */
@@ -199,7 +199,7 @@ async function noLog(
     .find(({ name, reason }) => [unit, `${unit}.service`].includes(name) && reason !== undefined);
   const why = state === undefined ? '' : ` (${state.state}: ${state.reason ?? ''})`;
   const known = await unitsWithLogs(accesses);
-  const there = known.length === 0 ? 'no unit ever ran there' : `there are: ${known.join(' ')}`;
+  const there = known.length === 0 ? 'no unit has run there' : `units with logs: ${known.join(' ')}`;
   return new ClusterError('E_FAILED', `no log of ${unit} on ${nodes}${why}; ${there}`, {
     details: { units: known },
     remedies: known.slice(0, 1).map((one) => logsOf(cluster, chosen, one)),

@@ -38,7 +38,7 @@ export function readSpec(
   const given = readCloudConfigs(flags.cloudConfig);
   const preset = presets.find((one) => one === flags.preset);
   if (preset === undefined && flags.preset !== undefined) {
-    throw new UsageError(`--preset ${flags.preset}: there are ${presets.join(', ')}`);
+    throw new UsageError(`--preset ${flags.preset}: expected one of: ${presets.join(', ')}`);
   }
   const cloudConfigs = { ...given };
   const kept = (['central', 'worker'] as const).filter((role) => {
@@ -79,7 +79,7 @@ function readCloudConfigs(list: readonly string[]): Partial<Record<Role, CloudCo
     const role = one.slice(0, Math.max(0, equals));
     const file = one.slice(equals + 1);
     if (role !== 'central' && role !== 'worker') {
-      throw new UsageError(`--cloud-config ${one}: give central=FILE or worker=FILE`);
+      throw new UsageError(`--cloud-config ${one}: expected central=FILE or worker=FILE`);
     }
     offerExample(file);
     found[role] = readCloudConfig(file);
@@ -89,5 +89,5 @@ function readCloudConfigs(list: readonly string[]): Partial<Record<Role, CloudCo
 
 function count(flag: string, text: string): number {
   if (/^\d{1,4}$/.test(text)) return Number(text);
-  throw new UsageError(`${flag} ${text}: a whole number is needed`);
+  throw new UsageError(`${flag} ${text}: expected a whole number`);
 }

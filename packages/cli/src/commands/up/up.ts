@@ -51,7 +51,7 @@ export type UpFlags = CommonOptions &
     readonly input: boolean;
   };
 
-const stoppedAgain = 'The cluster is stopped again; its data are kept';
+const stoppedAgain = 'The cluster is stopped again; its data is kept';
 
 type StartFlags = CommonOptions & { readonly timeout?: string };
 
@@ -109,7 +109,7 @@ export async function runStart(
   const form = outputForm(flags);
   const cluster = await openCluster(argument, flags, context);
   const progress = progressOf(flags, context, `corral start ${cluster.name}`);
-  const hint: Hint = `to begin anew: corral start ${cluster.name}`;
+  const hint: Hint = `to retry: corral start ${cluster.name}`;
   context.onLeave({ undoing: stoppedAgain, hint });
   await bounded(
     {
@@ -137,12 +137,12 @@ async function boot(
   const { name } = spec;
   const keepOnFailure = flags.keepOnFailure === true;
   const undoing = keepOnFailure
-    ? 'The cluster stays, stopped'
+    ? 'The cluster is stopped and kept'
     : isKept
       ? stoppedAgain
       : `"${name}" is removed, with its ${counted(spec.central + spec.workers, 'node')}`;
   const progress = progressOf(flags, context, `corral up ${name}`);
-  const hint: Hint = `the rest goes on behind; to see it: corral ls; to begin anew: ${upCommand(spec)}`;
+  const hint: Hint = `cleanup continues in the background; to check on it: corral ls; to retry: ${upCommand(spec)}`;
   context.onLeave({ undoing, hint });
   return bounded(
     {
@@ -174,7 +174,7 @@ async function runtimeOf(
 ): Promise<ChosenRuntime> {
   if (asked !== 'auto') return { runtime: asked, why: '' };
   const needed = architectures[preset].runtime;
-  if (needed !== undefined) return { runtime: needed, why: `--preset ${preset} needs containers` };
+  if (needed !== undefined) return { runtime: needed, why: `--preset ${preset} requires containers` };
   return there === undefined ? chooseRuntime(environment) : { runtime: there.runtime, why: '' };
 }
 
@@ -219,9 +219,9 @@ async function remove(
   const what = await describe(cluster);
   const ask = flags.yes === true || !flags.input ? undefined : context.ask;
   if (ask !== undefined) {
-    const answer = await ask(`This removes ${what}. Go on? [y/N] `);
+    const answer = await ask(`This removes ${what}. Continue? [y/N] `);
     if (!/^y(es)?$/i.test(answer.trim())) {
-      throw new ClusterError('E_FAILED', `not confirmed: "${cluster.name}" was left as it is`, {
+      throw new ClusterError('E_FAILED', `not confirmed: "${cluster.name}" was not changed`, {
         remedies: [upCommand(spec, '--recreate --yes')],
       });
     }
@@ -243,7 +243,7 @@ function verdict(status: ClusterStatus): string {
   const alarms = describeAlarms(status);
   if (alarms.length > 0) return `State: ${status.state}; ${alarms.join('; ')}.`;
   const slow = slowOf(status);
-  if (slow.length > 0) return `State: ${status.state}; slow to answer: ${slow.join(' ')}.`;
+  if (slow.length > 0) return `State: ${status.state}; slow to respond: ${slow.join(' ')}.`;
   const but = failures(status);
   return status.state === 'healthy'
     ? `Healthy: ${toleranceOf(status)}${but}.`
@@ -269,7 +269,7 @@ function refuseFailedParts(status: ClusterStatus): void {
   const failed = failedParts(status);
   if (failed.length === 0) return;
   const lines = failed.map((part) => `\n  ${part}`).join('');
-  const message = `"${status.name}" runs, but ${counted(failed.length, 'part')} of the cloud-configs failed:${lines}`;
+  const message = `"${status.name}" is running, but ${counted(failed.length, 'part')} of the cloud-configs failed:${lines}`;
   throw new ClusterError('E_CLOUD_CONFIG', message, {
     remedies: [`corral status${nameFlag(status.name)}`],
   });
@@ -300,16 +300,16 @@ function hints(cluster: Cluster, status: ClusterStatus, { environment }: Context
   return (
     `  store  ${urls}\n` +
     (status.ports ?? [])
-      .map((port) => `  port   localhost:${port} leads to a living member\n`)
+      .map((port) => `  port   localhost:${port} forwards to a live member\n`)
       .join('') +
     (etcd === undefined ? '' : `  etcd   ${etcd.version}, ${etcd.file}\n`) +
     (status.data === undefined ? '' : `  data   ${describeData(status.data)}\n`) +
-    (hasV3 ? '' : `  api    etcd's v2 API alone; v3, too: ${enableV3Command(status.name)}\n`) +
-    (page === undefined ? '' : `  page   ${page}\n`) +
-    `  try    corral etcdctl${n} ${write}     ${use}     corral status${n}\n` +
-    `  env    eval "$(corral env${n})"  # for your own programs, and etcdctl\n` +
+    (hasV3 ? '' : `  api    v2 only; to add the v3 API: ${enableV3Command(status.name)}\n`) +
+    (page === undefined ? '' : `  ui     ${page}\n`) +
+    `  next   corral etcdctl${n} ${write}     ${use}     corral status${n}\n` +
+    `  env    eval "$(corral env${n})"  # configures etcdctl and your own clients\n` +
     (hidden
-      ? `  proxy  ${proxyIn(environment) ?? ''} is set, and no_proxy lacks the nodes: corral env adds them\n`
+      ? `  proxy  ${proxyIn(environment) ?? ''} is set, and no_proxy does not list the nodes; corral env adds them\n`
       : '')
   );
 }
