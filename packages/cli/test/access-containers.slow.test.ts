@@ -154,7 +154,7 @@ describe.runIf(isHere)('a node that is a container', () => {
     expect(boot.stdout).toMatch(/^\S+Z systemd\[1\]: Finished corral-node\.service/m);
     expect([none.code, none.stderr]).toEqual([
       1,
-      expect.stringMatching(/no log of nothing on n1; there are: .*etcd2\.service/),
+      expect.stringMatching(/no log of nothing on n1; units with logs: .*etcd2\.service/),
     ]);
   });
 

@@ -134,7 +134,7 @@ describe('env', () => {
   });
 
   it('leaves the line that up suggests above it as good as it was', () => {
-    const [, write = ''] = /^ {2}try {4}corral (etcdctl .*?) {2}/m.exec(booted) ?? [];
+    const [, write = ''] = /^ {2}next {3}corral (etcdctl .*?) {2}/m.exec(booted) ?? [];
     const [, variables = ''] = /^ {2}env {4}(eval .*?) {2}/m.exec(booted) ?? [];
     const script = `corral() { '${launcher}' "$@"; }; ${variables} && corral ${write}`;
     const env = { ...process.env, CORRAL_HOME: home };
@@ -165,7 +165,7 @@ describe('env', () => {
 
     expect(python).toMatchObject({ status: 0, stdout: '200\n' });
     expect(told.stdout).toContain(
-      '  proxy  http_proxy is set, and no_proxy lacks the nodes: corral env adds them\n',
+      '  proxy  http_proxy is set, and no_proxy does not list the nodes; corral env adds them\n',
     );
     expect(onNode.stdout).toMatch(/^localhost,127\.0\.0\.1,127\.\d+\.0\.\d+,/);
   });
@@ -218,7 +218,7 @@ describe('etcdctl', () => {
     expect([code, stdout]).toEqual([4, '']);
     expect(stderr.split('\n')).toEqual([
       expect.stringMatching(/^Error: {2}100: Key not found /),
-      `corral: the v3 API has that: ETCDCTL_API=3 corral etcdctl -n acc ${inV3}`,
+      `corral: that key exists in the v3 API: ETCDCTL_API=3 corral etcdctl -n acc ${inV3}`,
       '',
     ]);
     expect((await onV3('etcdctl', ...inV3.split(' '))).stdout).toMatch(/^colours\/sky\n/);
@@ -240,7 +240,7 @@ describe('etcdctl', () => {
     };
 
     const said = (line: string): Ran => {
-      const stderr = `corral: the v2 API has that: ETCDCTL_API=2 corral etcdctl -n acc ${line}\n`;
+      const stderr = `corral: that key exists in the v2 API: ETCDCTL_API=2 corral etcdctl -n acc ${line}\n`;
       return { code: 0, stdout: '', stderr };
     };
     expect(await ask(true, 'get', 'old/key')).toEqual(said('get /old/key'));
@@ -299,9 +299,9 @@ describe('cp', () => {
   });
 
   it.each([
-    [['cp', 'a', 'b'], 2, 'cp a b: one of them must be on a node: NODE:PATH'],
-    [['cp', '-', '-'], 2, 'one of them must be on a node'],
-    [['cp', 'n1:', 'b'], 2, 'n1:: a path is missing after the colon'],
+    [['cp', 'a', 'b'], 2, 'cp a b: the source or the target must be on a node (NODE:PATH)'],
+    [['cp', '-', '-'], 2, 'the source or the target must be on a node'],
+    [['cp', 'n1:', 'b'], 2, 'n1:: expected a path after the colon'],
     [['cp', 'n9:/a', 'b'], 3, 'E_UNKNOWN_NODE (3)'],
     [['cp', 'n1:/none', 'b'], 1, 'there is no n1:/none'],
   ])('%j is refused', async (words, code, message) => {
@@ -351,6 +351,6 @@ it('its own cluster can be stopped from a node, and is removed from outside only
   expect(between.code, between.stderr).toBe(0);
   expect([stopped.code, stopped.stdout], stopped.stderr).toEqual([
     0,
-    'stopped acc; to bring it back: corral start acc\n',
+    'stopped acc; to restart it: corral start acc\n',
   ]);
 });

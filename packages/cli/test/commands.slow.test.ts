@@ -208,7 +208,7 @@ describe('working with it', () => {
     expect(all.stdout).not.toContain('starting member');
     expect([none.code, none.stderr]).toEqual([
       1,
-      expect.stringMatching(/no log of nothing on n1; there are: .*etcd2\.service/),
+      expect.stringMatching(/no log of nothing on n1; units with logs: .*etcd2\.service/),
     ]);
   });
 
@@ -228,11 +228,11 @@ describe('working with it', () => {
 
     expect(late.code).toBe(6);
     expect(late.stderr).toMatch(
-      /E_TIMEOUT \(6\) {2}"key\/never" did not come within 200ms; now: healthy, leader n\d, applied n1:\d+ n2:\d+ n3:\d+\n/,
+      /E_TIMEOUT \(6\) {2}timed out after 200ms waiting for "key\/never"; current state: healthy, leader n\d, applied n1:\d+ n2:\d+ n3:\d+\n/,
     );
     expect(wrong.code).toBe(2);
     expect(wrong.stderr).toContain(
-      '--for luck: ready, leader, converged, key/PATH or unit/UNIT=STATE',
+      '--for luck: expected ready, leader, converged, key/PATH or unit/UNIT=STATE',
     );
   });
 
@@ -252,7 +252,7 @@ describe('breaking and mending', () => {
     const listed = await corral('fault', 'ls');
 
     expect(killed.stdout).toMatch(
-      new RegExp(`^ killed ${before.leader} \\(leader, term \\d+\\) · n\\d leads, term \\d+`),
+      new RegExp(`^ killed ${before.leader} \\(leader, term \\d+\\) · n\\d is the leader, term \\d+`),
     );
     expect(killed.stdout).toContain('DEGRADED  2 of 3 central nodes · one more loss stops writes');
     expect(killed.stdout).toContain('next: corral fault heal --all');
@@ -260,7 +260,7 @@ describe('breaking and mending', () => {
     expect(during.leader).not.toBe(before.leader);
     expect(listed.stdout).toMatch(
       new RegExp(
-        `^ID +FAULT +WHERE +AGE +ENDS\\n\\d+ +kill +${before.leader} +\\d+ s +by heal\\n$`,
+        `^ID +FAULT +WHERE +AGE +ENDS\\n\\d+ +kill +${before.leader} +\\d+ s +when healed\\n$`,
       ),
     );
   });
@@ -304,7 +304,7 @@ describe('breaking and mending', () => {
         `\n {2}${others[0]?.name} {2}killed \\d+ s ago by fault #(\\d+) +fix: corral fault heal \\1\n`,
       ),
     );
-    expect(status.stdout).toMatch(/faults in force\n {2}#\d+ +kill {2}n\d {2}\d+ s ago\n/);
+    expect(status.stdout).toMatch(/active faults\n {2}#\d+ +kill {2}n\d {2}\d+ s ago\n/);
     expect(healed.stdout).toMatch(/^ healed everything\nHEALTHY/);
     expect((await corral('wait', '--timeout', '20s')).code).toBe(0);
   });
@@ -448,7 +448,7 @@ describe('breaking and mending', () => {
     expect(never.code).toBe(2);
     expect(both.stderr).toContain('n2 cannot be on both sides of a partition');
     expect(never.stderr).toContain('--for 0s: more than nothing is needed');
-    expect(time.stderr).toContain('--for long: a duration such as 250ms, 5s or 2m is needed');
+    expect(time.stderr).toContain('--for long: expected a duration such as 250ms, 5s or 2m');
     expect(groups.stderr).toContain('corral fault partition n1 / n2,n3');
     expect([slash.code, slash.stderr]).toEqual([
       2,
@@ -462,7 +462,7 @@ describe('breaking and mending', () => {
     expect([loop.code, nothing.code, tempo.code, number.code]).toEqual([2, 2, 2, 2]);
     expect(loop.stderr).toContain('n1:n1: a link has two different ends');
     expect(nothing.stderr).toContain('slow by what? Give --delay, --jitter or --rate');
-    expect(tempo.stderr).toContain('--rate fast: a rate such as 64kbit or 1mbit is needed');
+    expect(tempo.stderr).toContain('--rate fast: expected a rate such as 64kbit or 1mbit');
     expect(number.stderr).toContain('no fault 99 is in force: corral fault ls');
     expect((await json('status')).state).toBe('healthy');
   });
@@ -473,7 +473,7 @@ describe('breaking and mending', () => {
     const removed = await json('node', 'rm', 'w2');
     expect(removed.nodes.map((node) => node.name)).not.toContain('w2');
     expect((await corral('node', 'add', '--role', 'king')).stderr).toContain(
-      '--role king: worker or central',
+      '--role king: expected worker or central',
     );
   });
 });

@@ -140,7 +140,7 @@ describe('corral dev', () => {
       nodes: [{ node: 'w1', now: report.code }],
       types: { state: 'checked', problems: [{ file: versionFiles.etcdctl }] },
     });
-    expect(stderr).toMatch(/ ok types +1 error; the code runs all the same/);
+    expect(stderr).toMatch(/ ok types +1 error; the code was deployed anyway/);
     expect(stderr).toMatch(
       /warning  packages\/etcd-client\/src\/etcdctl\/help\.ts:\d+:14: TS2322: /,
     );
@@ -213,8 +213,8 @@ describe('corral dev', () => {
     );
 
     expect([code, stdout], stderr).toEqual([6, '']);
-    expect(stderr).toMatch(/E_TIMEOUT \(6\) {2}corral dev did not end within 1500ms; /);
-    expect(stderr).toMatch(/The node under way was finished or has its old code again, the others/);
+    expect(stderr).toMatch(/E_TIMEOUT \(6\) {2}corral dev timed out after 1500ms; /);
+    expect(stderr).toMatch(/The node in progress was either updated or rolled back; the remaining/);
     // A proxy that has just started knows of no member yet.
     await expect.poll(() => versionOf('w1'), { timeout: 20_000 }).toMatch(/^3\.5\./);
     expect(await versionOf('n1')).toBe(before);
@@ -246,10 +246,10 @@ describe('corral dev', () => {
     expect(mixed.stdout).toMatch(/^n1 .* etcd2 [0-9a-f]{12}\b/m);
     expect(mixed.stdout).toMatch(/^w1 .* - +-$/m);
     expect(rest.stdout).toMatch(
-      /^installed code of kv-raft again on n1 · [\d.]+ s\ninstalled code of cloudinit again on n1 · [\d.]+ s\n$/,
+      /^restored the installed kv-raft on n1 · [\d.]+ s\nrestored the installed cloudinit on n1 · [\d.]+ s\n$/,
     );
     expect((await starts()) - before).toBe(1);
-    expect(nothing.stdout).toBe('nothing to take away: all of it is installed code\n');
+    expect(nothing.stdout).toBe('nothing to reset: all nodes run the installed code\n');
     expect(await versionOf('n1')).toBe('3.6.14');
   });
 
@@ -288,8 +288,8 @@ describe('corral dev', () => {
       /E_DEV_TREE \(5\) {2}no working tree of Corral at \/proc/,
     ],
     [['dev', 'kv-raft', 'n9'], 3, /E_UNKNOWN_NODE \(3\)/],
-    [['dev', 'discovery', 'n1'], 2, /discovery-service runs on no node: name none/],
-    [['dev', '--reset', '--watch'], 2, /--reset and --watch: give one of them/],
+    [['dev', 'discovery', 'n1'], 2, /discovery-service does not run on a node; omit the node names/],
+    [['dev', '--reset', '--watch'], 2, /--reset and --watch cannot be used together/],
   ] as const)('corral %j is refused', async (words, exitCode, message) => {
     const { code, stdout, stderr } = await corral(...words);
 
@@ -321,7 +321,7 @@ describe('corral dev --watch', () => {
     });
 
     expect(code, stderr).toBe(130);
-    expect(stderr).toContain(`watching ${tree}/packages/*/src; Ctrl-C ends`);
+    expect(stderr).toContain(`watching ${tree}/packages/*/src; press Ctrl-C to stop`);
     expect(stdout.match(/is installed on n1/g)).toHaveLength(2);
     expect(failed).toHaveLength(1);
     const { stdout: version } = await corral('exec', 'n1', '--', 'etcdctl', '--version');

@@ -21,10 +21,10 @@ describe('a command line that cannot be', () => {
     [['wholly-other'], /unknown command 'wholly-other'\n/],
     [['up', '--centrall', '3'], /unknown option '--centrall'\. Did you mean --central\?\n/],
     [['node', 'add', '--tmeout', '3s'], /unknown option '--tmeout'\. Did you mean --timeout\?\n/],
-    [['up', '--central', 'three'], /E_USAGE \(2\) {2}--central three: a whole number is needed/],
-    [['up', '--runtime', 'vm'], /--runtime vm: auto, process or docker/],
-    [['up', '--cloud-config', 'x.yaml'], /--cloud-config x.yaml: give central=FILE or worker=FILE/],
-    [['ls', '-o', 'xml'], /-o xml: table, wide, name, json, yaml are there/],
+    [['up', '--central', 'three'], /E_USAGE \(2\) {2}--central three: expected a whole number/],
+    [['up', '--runtime', 'vm'], /--runtime vm: expected auto, process or docker/],
+    [['up', '--cloud-config', 'x.yaml'], /--cloud-config x.yaml: expected central=FILE or worker=FILE/],
+    [['ls', '-o', 'xml'], /-o xml: expected one of: table, wide, name, json, yaml\n/],
   ])('%j', async (words, message) => {
     const { code, stderr, stdout } = await run(...words);
 
@@ -84,7 +84,7 @@ describe('a command line that cannot be', () => {
     for (const verb of ['up', 'down', 'status', 'fault', 'etcdctl', 'gc']) {
       expect(stdout).toMatch(new RegExp(`^ {2}${verb}\\b`, 'm'));
     }
-    expect(stdout).toContain('7 no quorum');
+    expect(stdout).toContain('7  no quorum');
   });
 });
 
@@ -175,7 +175,7 @@ describe('a cluster whose plan is damaged', () => {
     const { code, stderr } = await inProcess(['down'], { home });
 
     expect(code).toBe(2);
-    expect(stderr).toContain('which of a, b? Give its name, or --all');
+    expect(stderr).toContain('there are several clusters (a, b): specify one, or use --all');
     expect(readdirSync(join(home, 'clusters'))).toEqual(['a', 'b']);
   });
 });

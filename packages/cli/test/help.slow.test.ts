@@ -17,7 +17,7 @@ describe('help on errors', () => {
       expect(code).toBe(0);
       expect(stderr).toBe('');
       expect(stdout).toMatch(
-        new RegExp(`^${id} {2}\\(exit code ${exitCode}\\)\\n\\n\\S[^]+\\nWhen it comes\\n {2}\\S`),
+        new RegExp(`^${id} {2}\\(exit code ${exitCode}\\)\\n\\n\\S[^]+\\nWhen it occurs\\n {2}- \\S`),
       );
       expect(stdout).toMatch(/\nWhat to do\n {2}- \S/);
       expect(Math.max(...stdout.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80);
@@ -30,21 +30,27 @@ describe('help on errors', () => {
     expect(stdout).toMatch(/corral try[^]+\nWhat to do\n[^]+ETCD_ENDPOINTS/);
   });
 
+  it('E_PORT_TAKEN covers --port of up, run and try', async () => {
+    const { stdout } = await run('help', 'E_PORT_TAKEN');
+
+    expect(stdout.replace(/\s+/g, ' ')).toContain('--port to corral up, corral run or corral try');
+  });
+
   it('takes small letters, and lists all ids', async () => {
     const small = await run('help', 'e_port_taken');
     const all = await run('help', 'errors');
 
     expect(small.stdout).toMatch(/^E_PORT_TAKEN/);
-    expect(all.stdout).toMatch(/^ID +EXIT +MEANS\n/);
+    expect(all.stdout).toMatch(/^ID +EXIT +DESCRIPTION\n/);
     expect(all.stdout.trimEnd().split('\n').length).toBe(Object.keys(explanations).length + 1);
   });
 
   it.each([
-    [['help', 'E_PROT_TAKEN'], 'help has nothing on E_PROT_TAKEN. Did you mean E_PORT_TAKEN?'],
+    [['help', 'E_PROT_TAKEN'], "unknown help topic 'E_PROT_TAKEN'. Did you mean E_PORT_TAKEN?"],
     [['help', 'E_PORT'], 'Did you mean E_PORT_TAKEN?'],
-    [['help', 'E_ZZZZZZZZ'], 'All ids: corral help errors'],
-    [['help', 'stat'], 'help has nothing on stat. Did you mean status?'],
-    [['help', 'qqqqqq'], 'All commands: corral help'],
+    [['help', 'E_ZZZZZZZZ'], 'To list all error IDs: corral help errors'],
+    [['help', 'stat'], "unknown help topic 'stat'. Did you mean status?"],
+    [['help', 'qqqqqq'], 'To list all commands: corral help'],
   ])('%j names what is near', async (words, message) => {
     const { code, stderr } = await run(...words);
 

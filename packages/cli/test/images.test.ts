@@ -67,9 +67,9 @@ it('image build --help lists all targets', async () => {
 describe('what is refused', () => {
   it.each([
     [['image', 'build', 'nodes'], /E_USAGE \(2\) {2}no image nodes: node, etcd2, discovery-/],
-    [['image', 'build', '-o', 'wide'], /-o wide: table, json, yaml are there/],
-    [['image', 'rm'], /which images: give names \(corral image ls\), or --all alone/],
-    [['image', 'rm', 'node', '--all'], /which images: give names/],
+    [['image', 'build', '-o', 'wide'], /-o wide: expected one of: table, json, yaml\n/],
+    [['image', 'rm'], /specify either image names \(see corral image ls\) or --all/],
+    [['image', 'rm', 'node', '--all'], /specify either image names/],
     [['image', 'bild'], /unknown command 'bild'[^]*Did you mean build\?/],
   ])('%j', async (words, message) => {
     const { code, stderr, stdout } = await run(words);
@@ -180,7 +180,7 @@ describe('image ls', () => {
     const { code, stderr } = await run(['image', 'ls'], environment);
 
     expect(code).toBe(0);
-    expect(stderr).toBe('none yet; to make them: corral image build\n');
+    expect(stderr).toBe('no images yet; to build them: corral image build\n');
   });
 });
 
@@ -210,6 +210,6 @@ describe('image rm and image load', () => {
 
     expect(code).toBe(0);
     expect(stdout).toBe('loaded corral/node:old\n');
-    expect(stderr).toContain('none of them belongs to this very Corral');
+    expect(stderr).toContain('no loaded image matches this version of Corral');
   });
 });

@@ -228,7 +228,7 @@ describe('one cluster', () => {
     });
 
     expect(code, stderr).toBe(130);
-    expect(stderr, 'Ctrl-C was the first that counted').not.toContain('left at once');
+    expect(stderr, 'Ctrl-C was the first that counted').not.toContain('exited without waiting');
   });
 
   it('is left alone by gc, which ends what a keeper of a vanished folder left', async () => {
@@ -243,8 +243,8 @@ describe('one cluster', () => {
     const told = await corral('gc', '--dry-run');
     const done = await corral('gc');
 
-    expect(told.stdout).toBe('would end 1 process; no unfinished cluster\n');
-    expect(done.stdout).toBe('ended 1 process; no unfinished cluster\n');
+    expect(told.stdout).toBe('would kill 1 process; no partly created clusters\n');
+    expect(done.stdout).toBe('killed 1 process; no partly created clusters\n');
     expect(await ended).toBe('SIGKILL');
     expect((await corral('status')).stdout).toMatch(/^HEALTHY/);
   });
@@ -302,7 +302,7 @@ it('gc names what keepers that lost their command undo by themselves', () => {
   };
 
   expect(garbageText(found, false)).toBe(
-    'ended 0 processes; removed 2 things of Docker; no unfinished cluster\n' +
-      'being ended just now by their own keepers, nothing to do: dying other\n',
+    'killed 0 processes; removed 2 Docker objects; no partly created clusters\n' +
+      'skipped, because their cluster daemons are already shutting them down: dying other\n',
   );
 });

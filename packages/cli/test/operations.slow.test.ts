@@ -48,7 +48,7 @@ describe('forms of output', () => {
     const { code, stderr } = await corral('stop', '-o', 'wide');
 
     expect(code).toBe(2);
-    expect(stderr).toContain('-o wide: table, json, yaml are there');
+    expect(stderr).toContain('-o wide: expected one of: table, json, yaml\n');
     expect((await corral('status', '-o', 'json')).stdout).toContain('"state":"healthy"');
   });
 
@@ -82,8 +82,8 @@ it('an export that is refused leaves no data behind', async () => {
   const several = await corral('export', 'cloud-config', '--data', data);
   const taken = await corral('export', 'compose', '--data', data, '--out', out);
 
-  expect(several.stderr).toContain('cloud-config has 2 files: --out DIR says where');
-  expect(taken.stderr).toContain('compose.yaml is there already');
+  expect(several.stderr).toContain('cloud-config export consists of 2 files: use --out DIR');
+  expect(taken.stderr).toContain('compose.yaml already exists');
   expect(existsSync(data)).toBe(false);
 });
 
@@ -133,7 +133,7 @@ it.each(['corral', 'etcd'])(
 
     expect(written.stdout).toBe(`${data}\n`);
     const start = store === 'etcd' ? 'etcd --data-dir' : 'corral up NAME --from';
-    expect(written.stderr).toContain(`to start with them: ${start} ${data}\n`);
+    expect(written.stderr).toContain(`to start from this data: ${start} ${data}\n`);
     expect(twice.stderr).toContain(`${data} is there already, and nothing is overwritten`);
     expect(begun.stdout).toMatch(/^ {2}data {3}\d+ keys? at revision \d+, /m);
     expect(other.stderr).toContain(`you asked for another one: data: ${data} -> ${home}`);
@@ -173,7 +173,7 @@ describe('which cluster', () => {
     const { stderr } = await corral('status');
     rmSync(other, { recursive: true });
 
-    expect(stderr).toBe('cluster "ops" (the only one that runs)\n');
+    expect(stderr).toBe('cluster "ops" (the only one running)\n');
   });
 
   it('two different names are refused', async () => {
@@ -181,8 +181,8 @@ describe('which cluster', () => {
     const all = await corral('down', 'ops', '--all');
 
     expect(code).toBe(2);
-    expect(stderr).toContain('which cluster: "ops", or "other" of --name? Give one of them');
-    expect(all.stderr).toContain('which clusters: "ops", or --all? Give one of them');
+    expect(stderr).toContain('two clusters were named: "ops" as an argument and "other" with --name. Specify only one');
+    expect(all.stderr).toContain('specify either a cluster name ("ops") or --all, not both');
   });
 });
 
@@ -231,8 +231,8 @@ describe('what destroys', () => {
     const { code, stderr } = await inProcess(['up', 'ops', '--recreate', ...small], { home, ask });
 
     expect(code).toBe(1);
-    expect(questions[0]).toMatch(/^This removes "ops": 2 nodes with [\d.]+ MiB of data\. Go on\?/);
-    expect(stderr).toContain('not confirmed: "ops" was left as it is');
+    expect(questions[0]).toMatch(/^This removes "ops": 2 nodes with [\d.]+ MiB of data\. Continue\?/);
+    expect(stderr).toContain('not confirmed: "ops" was not changed');
     expect((await corral('status', '-o', 'json')).stdout).toContain('"state":"healthy"');
   });
 
@@ -253,8 +253,8 @@ describe('time and interruption', () => {
     const { code, stderr } = await corral('node', 'add', '-n', 'ops', '--timeout', '1ms');
 
     expect(code).toBe(6);
-    expect(stderr).toMatch(/E_TIMEOUT \(6\) {2}corral node add did not end within 1ms/);
-    expect(stderr).toContain('The node is taken back');
+    expect(stderr).toMatch(/E_TIMEOUT \(6\) {2}corral node add timed out after 1ms/);
+    expect(stderr).toContain('The new node is removed');
     expect((await corral('node', 'ls', '-o', 'name')).stdout).toBe('n1\nw1\n');
   });
 
@@ -262,8 +262,8 @@ describe('time and interruption', () => {
     const { code, stderr } = await corral('up', 'late', ...small, '--timeout', '150ms');
 
     expect(code).toBe(6);
-    expect(stderr).toMatch(/corral up did not end within 150ms.*"late" is removed, with its/);
-    expect(stderr).toContain('give it more time: --timeout 2m');
+    expect(stderr).toMatch(/corral up timed out after 150ms.*"late" is removed, with its/);
+    expect(stderr).toContain('increase the timeout: --timeout 2m');
     expect(existsSync(join(home, 'clusters', 'late'))).toBe(false);
   });
 
@@ -360,7 +360,7 @@ describe('time and interruption', () => {
       return said.trimEnd();
     }, 30_000);
 
-    const byHand = 'no browser was opened: open this address by hand\n';
+    const byHand = 'no browser was opened; open this URL manually\n';
     expect(without).toEqual({ code: 0, stdout, stderr: byHand });
     expect(file).toBe(join(home, 'clusters', 'ops', 'page.html'));
     expect(statSync(file).mode & 0o777).toBe(0o600);
@@ -395,9 +395,9 @@ it('stop keeps the data, and start brings the same cluster back', async () => {
   const started = await corral('start', 'ops');
   const kept = await corral('etcdctl', '-n', 'ops', 'get', '/hello');
 
-  expect(stopped.stdout).toBe('stopped ops; to bring it back: corral start ops\n');
+  expect(stopped.stdout).toBe('stopped ops; to restart it: corral start ops\n');
   expect(asked.code).toBe(1);
-  expect(asked.stderr).toMatch(/"ops" is stopped: no store answers\n +fix +corral start ops/);
+  expect(asked.stderr).toMatch(/"ops" is stopped, so no member is reachable\n +fix +corral start ops/);
   expect(meanwhile.stdout).toMatch(/^STOPPED[^]*next: corral start ops/);
   expect(started.code, started.stderr).toBe(0);
   expect(await members()).toEqual([expect.any(String), null]);

@@ -7,9 +7,9 @@ it('names what the store waits for, else how the node is', () => {
   const unit = { name, state: 'skipped' as const, reason: 'waits for slow.service' };
 
   expect(notReady({ name: 'n1', state: 'running', units: [unit] })).toBe(
-    'the store of n1 is not ready (waits for slow.service)',
+    'the store on n1 is not ready (waits for slow.service)',
   );
   expect(notReady({ name: 'n1', state: 'stopped', units: [] })).toBe(
-    'the store of n1 is not ready (the node is stopped)',
+    'the store on n1 is not ready (the node is stopped)',
   );
 });

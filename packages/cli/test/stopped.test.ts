@@ -40,7 +40,7 @@ async function logs(words: string, screen = false) {
   return { code, stderr, shown: stdout.match(/\d+/g)?.map(Number) ?? [] };
 }
 
-const waits = '"idle" is stopped; waiting for its next start\n';
+const waits = '"idle" is stopped; waiting for it to start\n';
 
 it.each([
   ['--tail 2', false, 2, ''],
@@ -49,7 +49,7 @@ it.each([
   ['--tail all', true, 30, ''],
   ['-f', false, 30, waits],
   ['-f --tail 3', false, 3, waits],
-  ['-f', true, 20, `earlier lines left out: --tail all shows everything\n${waits}`],
+  ['-f', true, 20, `earlier lines omitted; use --tail all to show them\n${waits}`],
   ['-f --tail all', true, 30, waits],
   ['-f --since 5m', true, 30, waits],
 ])('logs %s, on a terminal: %s, shows the last %i lines', async (words, screen, count, said) => {
@@ -64,7 +64,7 @@ it.each([
 it('refuses a --tail that is no number', async () => {
   const { code, stderr } = await logs('--tail few');
 
-  expect(stderr).toContain('--tail few: a whole number is needed');
+  expect(stderr).toContain('--tail few: expected a whole number');
   expect(code).toBe(2);
 });
 

@@ -442,7 +442,7 @@ function explained(repository: string) {
     ['E_PROGRAM_UNFIT', 'corral exec NODE -- ls -l FILE', /^-rw-/m],
     ['E_PROGRAM_UNFIT', 'corral exec NODE -- chmod +x FILE', /^/],
     ['E_DEV_TREE', 'corral dev COMPONENT --from DIR', /is installed on n1/],
-    ['E_DEV_WORSE', 'corral dev --reset', /installed code of etcd-client again/],
+    ['E_DEV_WORSE', 'corral dev --reset', /restored the installed etcd-client on/],
     ['E_BUG', 'corral version', /^corral /m],
   ] as const;
   return cases.map(([id, advice, shows]) => ({

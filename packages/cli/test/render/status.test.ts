@@ -122,9 +122,9 @@ describe('members that are no nodes', () => {
     });
 
     expect(degraded).toMatch(/^DEGRADED {2}3 of 4 voting members · one more loss stops writes$/m);
-    expect(degraded).toMatch(/^1 more member that is no node of this cluster: n4 \(no answer\)$/m);
+    expect(degraded).toMatch(/^1 more member that is not a node of this cluster: n4 \(no response\)$/m);
     expect(healthy).toMatch(/^HEALTHY {2}can lose 1 of 4 voting members$/m);
-    expect(healthy).toMatch(/^1 more member that is no node of this cluster: n4$/m);
+    expect(healthy).toMatch(/^1 more member that is not a node of this cluster: n4$/m);
   });
 
   it('are missed where there is no quorum; a learner is not', () => {
@@ -137,7 +137,7 @@ describe('members that are no nodes', () => {
       /^NO QUORUM {2}2 of 4 voting members reachable \(n2 n3\) · writes are impossible$/m,
     );
     expect(text).toMatch(
-      /^2 more members .* cluster: n4 \(no answer\), http:\/\/h:1 \(a learner, no answer\)$/m,
+      /^2 more members .* cluster: n4 \(no response\), http:\/\/h:1 \(learner, no response\)$/m,
     );
   });
 });
@@ -289,7 +289,7 @@ describe('units of fleet', () => {
     expect(fleetLinesOf({ nodes: ['n1'], units })).toEqual([
       '  a.service    running on n1',
       '  all.service  running on n1 n2, failed on w1',
-      '  big.service  nowhere: no machine can take it',
+      '  big.service  not scheduled: no machine can take it',
     ]);
   });
 
@@ -299,10 +299,10 @@ describe('units of fleet', () => {
     });
 
     expect(fleetLinesOf({ nodes: ['n1'], units }).slice(20)).toEqual([
-      '  and 5 more: -o wide shows them',
+      '  and 5 more; use -o wide to show all',
     ]);
     expect(fleetLinesOf({ nodes: ['n1'], units: [] })).toEqual([]);
     expect(fleetLinesOf(undefined)).toEqual([]);
-    expect(fleetLinesOf(null)).toEqual(['  no store tells of its units now, and none is placed']);
+    expect(fleetLinesOf(null)).toEqual(['  the store is unavailable, so units cannot be listed or scheduled']);
   });
 });

@@ -70,7 +70,7 @@ describe('another word for it', () => {
     ['-n first heal', 'Did you mean: corral fault heal -n first'],
     ['remove n1', 'Did you mean: corral node rm n1'],
     ['build node', 'Did you mean: corral image build node'],
-    ['logs -n 5', 'For the last lines: --tail 5'],
+    ['logs -n 5', 'To show the last lines, use --tail 5'],
     ['create', 'Did you mean up?'],
     ['destroy', 'Did you mean down?'],
   ])('%s is answered with the right command', async (line, hint) => {
