@@ -221,6 +221,19 @@ describe('up with something wrong makes nothing', () => {
     expect(stderr).toContain('  |   ^ unrecognized key "unit"; did you mean units?\n');
   });
 
+  it('a cloud-config with many mistakes: shows the first 20, and counts the others', async () => {
+    const home = newHome(onTestFinished);
+    const file = join(home, 'central.yaml');
+    const keys = Array.from({ length: 200 }, (_, i) => `key${i}: 1`);
+    writeFileSync(file, `#cloud-config\n{${keys.join(', ')}}\n`);
+
+    const { code, stderr } = await inProcess(['up', '--cloud-config', `central=${file}`], { home });
+
+    expect(stderr.match(/^ {2}2 \| /gm)).toHaveLength(20);
+    expect(stderr).toContain(`  180 more not shown; to list all: corral cloud-config check ${file}\n`);
+    expect(code).toBe(8);
+  });
+
   it('a central cloud-config without a store', async () => {
     const home = newHome(onTestFinished);
     const file = join(home, 'central.yaml');

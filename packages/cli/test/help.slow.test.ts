@@ -91,6 +91,13 @@ describe('help on errors', () => {
   });
 });
 
+it('--help names what Corral is for, and a command for each of its uses', async () => {
+  const text = (await run('--help')).stdout.replace(/\s+/g, ' ');
+
+  expect(text).toMatch(/fault injection .*etcd application or Kubernetes operator/);
+  expect(text).toMatch(/Getting started:.* corral up .* corral dev .* -- failover .* corral try -- /);
+});
+
 describe('help of the clients', () => {
   it.each([
     ['etcdctl --help', /^NAME:\n\s+etcdctl/],

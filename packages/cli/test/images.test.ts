@@ -66,7 +66,7 @@ it('image build --help lists all targets', async () => {
 
 describe('what is refused', () => {
   it.each([
-    [['image', 'build', 'nodes'], /E_USAGE \(2\) {2}no image nodes: node, etcd2, discovery-/],
+    [['image', 'build', 'nodes'], /E_USAGE \(2\) {2}unknown image target "nodes"; expected one of: node, etcd2, discovery-/],
     [['image', 'build', '-o', 'wide'], /-o wide: expected one of: table, json, yaml\n/],
     [['image', 'rm'], /specify either image names \(see corral image ls\) or --all/],
     [['image', 'rm', 'node', '--all'], /specify either image names/],
@@ -85,6 +85,15 @@ describe('what is refused', () => {
     expect(code).toBe(1);
     expect(stderr).toMatch(/E_FAILED \(1\) {2}cannot read \/no\/such.tar: ENOENT/);
     expect(stderr).toContain('docker save');
+  });
+
+  it('a directory, before Docker is contacted', async () => {
+    const directory = newHome(onTestFinished);
+
+    const { code, stderr } = await run(['image', 'load', directory]);
+
+    expect(stderr).toContain(`E_FAILED (1)  cannot read ${directory}: it is a directory\n`);
+    expect(code).toBe(1);
   });
 
   it.each([['build'], ['ls'], ['rm', '--all']])('image %s without an engine', async (...words) => {

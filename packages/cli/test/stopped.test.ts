@@ -47,6 +47,7 @@ it.each([
   ['--tail 0', false, 0, ''],
   ['--tail 2 --grep 1', false, 2, ''],
   ['--tail all', true, 30, ''],
+  ['--since 9999999999h', false, 30, ''],
   ['-f', false, 30, waits],
   ['-f --tail 3', false, 3, waits],
   ['-f', true, 20, `earlier lines omitted; use --tail all to show them\n${waits}`],
