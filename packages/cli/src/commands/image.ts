@@ -1,5 +1,5 @@
 // image build, load, ls and rm: images on the engine that `docker` would use. No cluster is needed.
-import { createReadStream } from 'node:fs';
+import { createReadStream, fstatSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import {
   buildImages,
@@ -142,12 +142,15 @@ function targetOf(word: string): ImageTarget {
 async function openArchive(file: string): Promise<Readable> {
   const archive = createReadStream(file === '-' ? '/dev/stdin' : file);
   try {
-    await new Promise<void>((resolve, reject) => {
-      archive.once('open', () => resolve());
+    const descriptor = await new Promise<number>((resolve, reject) => {
+      archive.once('open', resolve);
       archive.once('error', reject);
     });
+    // Opening a directory succeeds; only reading it fails.
+    if (fstatSync(descriptor).isDirectory()) throw new Error('it is a directory');
     return archive;
   } catch (error) {
+    archive.destroy();
     throw new ClusterError('E_FAILED', `cannot read ${file}: ${errorMessage(error)}`, {
       cause: error,
       remedies: ['docker save -o FILE.tar corral/node:latest  # create an image archive'],

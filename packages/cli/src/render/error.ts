@@ -1,5 +1,6 @@
 // An error for people (id, what happened, what to do) or for programs, and the exit code.
-import { ClusterError, CodedError, errorMessage, exitCodes } from '@corral/kit';
+import { ClusterError, CodedError, errorMessage, exitCodes, shellWord } from '@corral/kit';
+import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { colours, pasteable, printable, tell } from '../context/context.js';
 import { printObject } from './objects.js';
@@ -63,15 +64,18 @@ type Finding = {
   readonly hint?: string;
 };
 
+/** Each is shown with its whole line, so a long line with many findings would give quadratic output. */
+const findingsShown = 20;
+
 /** Programs colour what they log. */
 const paint = /\u001b\[[\d;]*m/g;
 
 function tellDetails(details: Readonly<Record<string, unknown>>, context: Context): void {
   const {
     log = [],
-    findings,
-    text,
-    file,
+    findings = [],
+    text = '',
+    file = '',
   } = details as {
     readonly log?: readonly string[];
     readonly findings?: readonly Finding[];
@@ -81,13 +85,18 @@ function tellDetails(details: Readonly<Record<string, unknown>>, context: Contex
   for (const line of log) {
     context.streams.stderr(printable(`  | ${line.replace(paint, '')}\n`));
   }
-  for (const [i, { line, column, message = '', hint }] of (findings ?? []).entries()) {
-    const source = (text ?? '').split('\n')[line - 1];
+  const lines = text.split('\n');
+  const first = findings.slice(0, findingsShown);
+  for (const [i, { line, column, message = '', hint }] of first.entries()) {
+    const source = lines[line - 1];
     if (source === undefined || line < 1) continue;
     const margin = ' '.repeat(String(line).length);
     // The first one is what the error says.
     const words = i === 0 ? '' : ` ${hint === undefined ? message : `${message}; ${hint}`}`;
     const shown = `  ${line} | ${source}\n  ${margin} | ${' '.repeat(column - 1)}^${words}\n`;
-    context.streams.stderr(printable(`  ${file ?? ''}\n${shown}`));
+    context.streams.stderr(printable(`  ${file}\n${shown}`));
   }
+  if (findings.length === first.length) return;
+  const all: Hint = `to list all: corral cloud-config check ${shellWord(file)}`;
+  tell(context, `  ${findings.length - first.length} more not shown; ${all}\n`);
 }

@@ -146,7 +146,9 @@ function youngerBy(flags: LogFlags): (line: Content) => boolean {
 
 function sinceOf({ since }: LogFlags): string | undefined {
   if (since === undefined) return undefined;
-  return new Date(systemClock.wallTime() - duration('--since', since)).toISOString();
+  // Date cannot represent a time arbitrarily far back.
+  const time = Math.max(0, systemClock.wallTime() - duration('--since', since));
+  return new Date(time).toISOString();
 }
 
 function readPattern(text: string | undefined): RegExp | undefined {
