@@ -252,7 +252,9 @@ describe('breaking and mending', () => {
     const listed = await corral('fault', 'ls');
 
     expect(killed.stdout).toMatch(
-      new RegExp(`^ killed ${before.leader} \\(leader, term \\d+\\) · n\\d is the leader, term \\d+`),
+      new RegExp(
+        `^ killed ${before.leader} \\(leader, term \\d+\\) · n\\d is the leader, term \\d+`,
+      ),
     );
     expect(killed.stdout).toContain('DEGRADED  2 of 3 central nodes · one more loss stops writes');
     expect(killed.stdout).toContain('next: corral fault heal --all');

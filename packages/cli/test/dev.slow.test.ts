@@ -288,7 +288,11 @@ describe('corral dev', () => {
       /E_DEV_TREE \(5\) {2}no working tree of Corral at \/proc/,
     ],
     [['dev', 'kv-raft', 'n9'], 3, /E_UNKNOWN_NODE \(3\)/],
-    [['dev', 'discovery', 'n1'], 2, /discovery-service does not run on a node; omit the node names/],
+    [
+      ['dev', 'discovery', 'n1'],
+      2,
+      /discovery-service does not run on a node; omit the node names/,
+    ],
     [['dev', '--reset', '--watch'], 2, /--reset and --watch cannot be used together/],
   ] as const)('corral %j is refused', async (words, exitCode, message) => {
     const { code, stdout, stderr } = await corral(...words);

@@ -23,7 +23,10 @@ describe('a command line that cannot be', () => {
     [['node', 'add', '--tmeout', '3s'], /unknown option '--tmeout'\. Did you mean --timeout\?\n/],
     [['up', '--central', 'three'], /E_USAGE \(2\) {2}--central three: expected a whole number/],
     [['up', '--runtime', 'vm'], /--runtime vm: expected auto, process or docker/],
-    [['up', '--cloud-config', 'x.yaml'], /--cloud-config x.yaml: expected central=FILE or worker=FILE/],
+    [
+      ['up', '--cloud-config', 'x.yaml'],
+      /--cloud-config x.yaml: expected central=FILE or worker=FILE/,
+    ],
     [['ls', '-o', 'xml'], /-o xml: expected one of: table, wide, name, json, yaml\n/],
   ])('%j', async (words, message) => {
     const { code, stderr, stdout } = await run(...words);
@@ -230,7 +233,9 @@ describe('up with something wrong makes nothing', () => {
     const { code, stderr } = await inProcess(['up', '--cloud-config', `central=${file}`], { home });
 
     expect(stderr.match(/^ {2}2 \| /gm)).toHaveLength(20);
-    expect(stderr).toContain(`  180 more not shown; to list all: corral cloud-config check ${file}\n`);
+    expect(stderr).toContain(
+      `  180 more not shown; to list all: corral cloud-config check ${file}\n`,
+    );
     expect(code).toBe(8);
   });
 

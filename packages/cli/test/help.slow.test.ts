@@ -17,7 +17,9 @@ describe('help on errors', () => {
       expect(code).toBe(0);
       expect(stderr).toBe('');
       expect(stdout).toMatch(
-        new RegExp(`^${id} {2}\\(exit code ${exitCode}\\)\\n\\n\\S[^]+\\nWhen it occurs\\n {2}- \\S`),
+        new RegExp(
+          `^${id} {2}\\(exit code ${exitCode}\\)\\n\\n\\S[^]+\\nWhen it occurs\\n {2}- \\S`,
+        ),
       );
       expect(stdout).toMatch(/\nWhat to do\n {2}- \S/);
       expect(Math.max(...stdout.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80);
@@ -95,7 +97,9 @@ it('--help names what Corral is for, and a command for each of its uses', async 
   const text = (await run('--help')).stdout.replace(/\s+/g, ' ');
 
   expect(text).toMatch(/fault injection .*etcd application or Kubernetes operator/);
-  expect(text).toMatch(/Getting started:.* corral up .* corral dev .* -- failover .* corral try -- /);
+  expect(text).toMatch(
+    /Getting started:.* corral up .* corral dev .* -- failover .* corral try -- /,
+  );
 });
 
 describe('help of the clients', () => {

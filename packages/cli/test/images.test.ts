@@ -66,7 +66,10 @@ it('image build --help lists all targets', async () => {
 
 describe('what is refused', () => {
   it.each([
-    [['image', 'build', 'nodes'], /E_USAGE \(2\) {2}unknown image target "nodes"; expected one of: node, etcd2, discovery-/],
+    [
+      ['image', 'build', 'nodes'],
+      /E_USAGE \(2\) {2}unknown image target "nodes"; expected one of: node, etcd2, discovery-/,
+    ],
     [['image', 'build', '-o', 'wide'], /-o wide: expected one of: table, json, yaml\n/],
     [['image', 'rm'], /specify either image names \(see corral image ls\) or --all/],
     [['image', 'rm', 'node', '--all'], /specify either image names/],

@@ -181,7 +181,9 @@ describe('which cluster', () => {
     const all = await corral('down', 'ops', '--all');
 
     expect(code).toBe(2);
-    expect(stderr).toContain('two clusters were named: "ops" as an argument and "other" with --name. Specify only one');
+    expect(stderr).toContain(
+      'two clusters were named: "ops" as an argument and "other" with --name. Specify only one',
+    );
     expect(all.stderr).toContain('specify either a cluster name ("ops") or --all, not both');
   });
 });
@@ -231,7 +233,9 @@ describe('what destroys', () => {
     const { code, stderr } = await inProcess(['up', 'ops', '--recreate', ...small], { home, ask });
 
     expect(code).toBe(1);
-    expect(questions[0]).toMatch(/^This removes "ops": 2 nodes with [\d.]+ MiB of data\. Continue\?/);
+    expect(questions[0]).toMatch(
+      /^This removes "ops": 2 nodes with [\d.]+ MiB of data\. Continue\?/,
+    );
     expect(stderr).toContain('not confirmed: "ops" was not changed');
     expect((await corral('status', '-o', 'json')).stdout).toContain('"state":"healthy"');
   });
@@ -397,7 +401,9 @@ it('stop keeps the data, and start brings the same cluster back', async () => {
 
   expect(stopped.stdout).toBe('stopped ops; to restart it: corral start ops\n');
   expect(asked.code).toBe(1);
-  expect(asked.stderr).toMatch(/"ops" is stopped, so no member is reachable\n +fix +corral start ops/);
+  expect(asked.stderr).toMatch(
+    /"ops" is stopped, so no member is reachable\n +fix +corral start ops/,
+  );
   expect(meanwhile.stdout).toMatch(/^STOPPED[^]*next: corral start ops/);
   expect(started.code, started.stderr).toBe(0);
   expect(await members()).toEqual([expect.any(String), null]);

@@ -20,7 +20,9 @@ export async function runCopy(
 ): Promise<void> {
   const [from, to] = [readPlace(source), readPlace(target)];
   if (from.node === undefined && to.node === undefined) {
-    throw new UsageError(`cp ${source} ${target}: the source or the target must be on a node (NODE:PATH)`);
+    throw new UsageError(
+      `cp ${source} ${target}: the source or the target must be on a node (NODE:PATH)`,
+    );
   }
   const cluster = await openCluster(undefined, flags, context);
   const placeOf = (named: Named): Promise<Place> => findPlace(named, cluster, context);
@@ -33,7 +35,8 @@ export async function runCopy(
   const place = await placeOf(to);
   if (source === '-') {
     const { stdin } = context.ends;
-    if (stdin === undefined) throw new UsageError('cp -: stdin is not available; pipe a tar archive into the command');
+    if (stdin === undefined)
+      throw new UsageError('cp -: stdin is not available; pipe a tar archive into the command');
     await unpackFiles(stdin, place);
   } else await copyFiles(await placeOf(from), place);
   if (flags.quiet !== true) tell(context, `copied ${source} to ${target}\n`);

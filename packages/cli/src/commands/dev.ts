@@ -104,7 +104,8 @@ async function watchUntilInterrupted(
   };
   const coalescer = new Coalescer({ clock: systemClock, quietMs, run });
   const watching = watchSources(sourceFolders(tree), () => coalescer.poke());
-  if (flags.quiet !== true) tell(context, `watching ${tree}/packages/*/src; press Ctrl-C to stop\n`);
+  if (flags.quiet !== true)
+    tell(context, `watching ${tree}/packages/*/src; press Ctrl-C to stop\n`);
   coalescer.poke();
   await new Promise<void>((resolve) => {
     if (context.signal.aborted) resolve();

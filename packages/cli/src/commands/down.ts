@@ -41,7 +41,9 @@ export async function runDown(
   const named = name ?? flags.name ?? context.environment['CORRAL_NAME'] ?? '';
   const names = Cluster.list(context.home);
   if (!all && named === '' && names.length > 1) {
-    throw new UsageError(`there are several clusters (${names.join(', ')}): specify one, or use --all`);
+    throw new UsageError(
+      `there are several clusters (${names.join(', ')}): specify one, or use --all`,
+    );
   }
   const clusters = all
     ? Cluster.list(context.home).map((one) => Cluster.attach(context.home, one))

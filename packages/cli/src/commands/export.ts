@@ -31,7 +31,9 @@ export async function runExport(
   const form = outputForm(flags);
   const write = Object.hasOwn(writers, target) ? writers[target] : undefined;
   if (write === undefined) {
-    throw new UsageError(`unknown export target "${target}"; expected one of: ${Object.keys(writers).join(', ')}`);
+    throw new UsageError(
+      `unknown export target "${target}"; expected one of: ${Object.keys(writers).join(', ')}`,
+    );
   }
   const store = storeOf(flags.store);
   const cluster = await openCluster(name, flags, context);
@@ -75,7 +77,9 @@ async function exportDataAlone(flags: ExportFlags, context: Context): Promise<vo
   const { data, out } = flags;
   if (data === undefined || out !== undefined) {
     const targets = Object.keys(writers).join(', ');
-    throw new UsageError(`specify a target (${targets}), or use --data DIR without --out to export only the data`);
+    throw new UsageError(
+      `specify a target (${targets}), or use --data DIR without --out to export only the data`,
+    );
   }
   const form = outputForm(flags);
   const cluster = await openCluster(undefined, flags, context);

@@ -79,7 +79,8 @@ export async function runImageLoad(
     show(context, `loaded ${reference}${current ? ' (matches this version of Corral)' : ''}\n`);
   }
   if (!loaded.some(({ current }) => current) && flags.quiet !== true) {
-    const hint = 'no loaded image matches this version of Corral; it will build its own images when it needs them';
+    const hint =
+      'no loaded image matches this version of Corral; it will build its own images when it needs them';
     tell(context, `${hint}\n`);
   }
 }
@@ -135,7 +136,9 @@ function rowOf(image: StoredImage, wide: boolean): readonly string[] {
 function targetOf(word: string): ImageTarget {
   const target = imageTargets.find((one) => one === word);
   if (target !== undefined) return target;
-  throw new UsageError(`unknown image target "${word}"; expected one of: ${imageTargets.join(', ')}`);
+  throw new UsageError(
+    `unknown image target "${word}"; expected one of: ${imageTargets.join(', ')}`,
+  );
 }
 
 /** Found out before the engine is asked, so that the message is about the file. */

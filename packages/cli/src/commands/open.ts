@@ -17,14 +17,22 @@ export async function runOpen(
   const { state } = await cluster.status({ units: false });
   const url = cluster.pageUrl;
   if (state === 'stopped') {
-    throw new ClusterError('E_FAILED', `"${cluster.name}" is stopped, so its dashboard is not running`, {
-      remedies: [`corral start ${cluster.name}`],
-    });
+    throw new ClusterError(
+      'E_FAILED',
+      `"${cluster.name}" is stopped, so its dashboard is not running`,
+      {
+        remedies: [`corral start ${cluster.name}`],
+      },
+    );
   }
   if (url === undefined) {
-    throw new ClusterError('E_FAILED', `"${cluster.name}" has no dashboard, because an older version of Corral started it`, {
-      remedies: [`corral stop ${cluster.name} && corral start ${cluster.name}`],
-    });
+    throw new ClusterError(
+      'E_FAILED',
+      `"${cluster.name}" has no dashboard, because an older version of Corral started it`,
+      {
+        remedies: [`corral stop ${cluster.name} && corral start ${cluster.name}`],
+      },
+    );
   }
   show(context, `${url}\n`);
   // A script wants the address alone.

@@ -83,7 +83,12 @@ function stateOf({ state, why }: PlannedNode, underWay: boolean): string {
   return why === undefined ? words : `${words}: ${why}`;
 }
 
-const running = { waiting: 'waiting', 'under way': 'in progress', done: 'done', 'left out': 'skipped' };
+const running = {
+  waiting: 'waiting',
+  'under way': 'in progress',
+  done: 'done',
+  'left out': 'skipped',
+};
 const planned = { ...running, waiting: 'will reboot', done: 'up to date' };
 
 function summary({ nodes, version, ms }: UpgradeReport): string {

@@ -78,7 +78,9 @@ function conditionOf(condition: string, cluster: Cluster): Condition {
   if (unit !== undefined) return () => isUnitIn(cluster, unit);
   const known = Object.hasOwn(conditions, condition) ? conditions[condition] : undefined;
   if (known !== undefined) return known;
-  throw new UsageError(`--for ${condition}: expected ready, leader, converged, key/PATH or unit/UNIT=STATE`);
+  throw new UsageError(
+    `--for ${condition}: expected ready, leader, converged, key/PATH or unit/UNIT=STATE`,
+  );
 }
 
 type WantedUnit = { readonly name: string; readonly state: string };
@@ -88,7 +90,9 @@ function unitIn(condition: string): WantedUnit | undefined {
   const [, name, state = ''] = /^unit\/([^=]+)=(.*)$/.exec(condition) ?? [];
   if (name === undefined) return undefined;
   if (unitStates.includes(state)) return { name: withUnitType(name), state };
-  throw new UsageError(`--for ${condition}: the unit state must be one of: ${unitStates.join(', ')}`);
+  throw new UsageError(
+    `--for ${condition}: the unit state must be one of: ${unitStates.join(', ')}`,
+  );
 }
 
 async function isUnitIn(cluster: Cluster, { name, state }: WantedUnit): Promise<boolean> {

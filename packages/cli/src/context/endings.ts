@@ -103,7 +103,9 @@ export class Endings {
     this.#cause = cause;
     if (this.#toLeave !== undefined) {
       const { undoing } = this.#toLeave;
-      this.#process.stderr.write(`\ninterrupted. ${undoing} (press Ctrl-C again to exit immediately)\n`);
+      this.#process.stderr.write(
+        `\ninterrupted. ${undoing} (press Ctrl-C again to exit immediately)\n`,
+      );
     }
     this.#interrupted.abort(new Error('interrupted'));
   }

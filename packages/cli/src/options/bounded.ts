@@ -90,7 +90,9 @@ function whyLate(node: NodeStatus, leader: string | null): string {
   if (node.slowToAnswer === true) return `${node.name} is running, but is slow to respond`;
   if (node.waitsForQuorum === true) return `${node.name} is waiting for a quorum`;
   if (!serves(node)) return notReady(node);
-  return leader === null ? 'no leader has been elected yet' : `${node.name} serves requests, but the test write has not been confirmed yet`;
+  return leader === null
+    ? 'no leader has been elected yet'
+    : `${node.name} serves requests, but the test write has not been confirmed yet`;
 }
 
 /** The unit knows best what it waits for. */

@@ -19,7 +19,9 @@ export function readEnvTemplates(list: readonly string[] = []): readonly EnvTemp
       throw refusal("expected NAME=TEMPLATE, such as 'ETCD_ADDRESS={host}:{port}'");
     }
     if (!/^[A-Za-z_]\w*$/.test(name)) {
-      throw refusal("a variable name may contain only letters, digits and _, and must not start with a digit");
+      throw refusal(
+        'a variable name may contain only letters, digits and _, and must not start with a digit',
+      );
     }
     const unknown = placeholdersIn(template).find((one) => !isPlaceholder(one));
     if (unknown !== undefined) {

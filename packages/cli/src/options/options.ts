@@ -46,9 +46,13 @@ export async function openCluster(
   const names = Cluster.list(context.home);
   const { name, why } = await chooseName(names, context);
   if (why === fromVariable && !names.includes(name)) {
-    throw new ClusterError('E_UNKNOWN_CLUSTER', `CORRAL_NAME is set to "${name}", but no such cluster exists`, {
-      remedies: ['eval "$(corral env --unset)"', 'corral ls'],
-    });
+    throw new ClusterError(
+      'E_UNKNOWN_CLUSTER',
+      `CORRAL_NAME is set to "${name}", but no such cluster exists`,
+      {
+        remedies: ['eval "$(corral env --unset)"', 'corral ls'],
+      },
+    );
   }
   const cluster = Cluster.attach(context.home, name);
   const said = options.quiet !== true && (telling === 'always' || names.length > 1);
@@ -136,7 +140,9 @@ export function findNode(cluster: Cluster, target: string): Promise<NodeStatus> 
 function explicitName(argument: string | undefined, options: CommonOptions): string | undefined {
   const { name } = options;
   if (argument !== undefined && name !== undefined && argument !== name) {
-    throw new UsageError(`two clusters were named: "${argument}" as an argument and "${name}" with --name. Specify only one`);
+    throw new UsageError(
+      `two clusters were named: "${argument}" as an argument and "${name}" with --name. Specify only one`,
+    );
   }
   return argument ?? name;
 }

@@ -12,7 +12,11 @@ export function offerExample(file: string, folder = '.'): void {
   if (!isMissing || !existsSync(join(packageFolder, shipped))) return;
   // Examples that somebody has copied and changed stay as they are.
   const copy = existsSync(resolve(folder, 'examples')) ? 'cp -rn' : 'cp -r';
-  throw new ClusterError('E_CLOUD_CONFIG', `${file} is not in the current directory. It ships with Corral; copy the examples here first`, {
-    remedies: [`${copy} ${shellWord(join(packageFolder, 'examples'))} .`],
-  });
+  throw new ClusterError(
+    'E_CLOUD_CONFIG',
+    `${file} is not in the current directory. It ships with Corral; copy the examples here first`,
+    {
+      remedies: [`${copy} ${shellWord(join(packageFolder, 'examples'))} .`],
+    },
+  );
 }

@@ -240,7 +240,8 @@ const shownMax = 20;
 
 /** fleet's units. Those that are only stored are left out, as are all where there are none. */
 function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[] {
-  if (fleet === null) return ['fleet', '  the store is unavailable, so units cannot be listed or scheduled'];
+  if (fleet === null)
+    return ['fleet', '  the store is unavailable, so units cannot be listed or scheduled'];
   const { units } = fleet;
   const wanted = units.filter((unit) => unit.wanted !== 'inactive');
   if (wanted.length === 0) return [];

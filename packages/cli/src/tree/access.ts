@@ -32,10 +32,7 @@ sees this machine's files, with the node's environment variables.`,
     exit(await (await load()).runExec(target, words, flags, context)),
   );
   addName(
-    program
-      .command('shell')
-      .description('open a shell on a node')
-      .argument('<node>', nodeHelp),
+    program.command('shell').description('open a shell on a node').argument('<node>', nodeHelp),
   ).action(async (target: string, flags: CommonOptions) =>
     exit(await (await load()).runShell(target, flags, context)),
   );
@@ -44,7 +41,10 @@ sees this machine's files, with the node's environment variables.`,
       .command('ssh')
       .description('log in to a node over SSH as user core, or run a command there')
       .argument('<node>', nodeHelp)
-      .argument('[command...]', 'the command to run; as with ssh, the arguments are joined with spaces and passed to the shell on the node')
+      .argument(
+        '[command...]',
+        'the command to run; as with ssh, the arguments are joined with spaces and passed to the shell on the node',
+      )
       .usage('[options] [ssh options] <node> [ssh options] [command...]')
       .addOption(new Option(`${sshOption} <word>`).argParser(collect).hideHelp())
       .addHelpText(
@@ -69,7 +69,9 @@ cluster's directory, not in ~/.ssh/known_hosts.`,
   addName(
     program
       .command('cp')
-      .description('copy files and directories between nodes and this machine: cp n1:/etc/hostname .')
+      .description(
+        'copy files and directories between nodes and this machine: cp n1:/etc/hostname .',
+      )
       .argument('<source>', 'PATH, NODE:PATH, or - for a tar archive on stdin')
       .argument('<target>', 'PATH, NODE:PATH, or - for a tar archive on stdout')
       .addHelpText(

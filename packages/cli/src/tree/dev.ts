@@ -15,7 +15,10 @@ export function addDev(program: Command, context: Context, exit: (code: number) 
         .argument('[nodes...]', 'node names or roles (default: all nodes that run the component)')
         .option('-w, --watch', 'rebuild and roll out whenever a source file changes, until Ctrl-C')
         .option('--reset', 'restore the installed code: dev --reset [component] [nodes...]')
-        .option('--from <dir>', 'the working tree to build from (default: the one that contains this command)')
+        .option(
+          '--from <dir>',
+          'the working tree to build from (default: the one that contains this command)',
+        )
         .option('--check', 'also run the type checker, and wait for its result')
         .option('--no-check', 'with --watch: do not run the type checker in the background')
         .option('--timeout <duration>', 'timeout for the rollout; with --watch, for each rollout')

@@ -7,10 +7,11 @@ import { addName, addOutput } from './options.js';
 export function addExport(program: Command, context: Context): void {
   const command = program
     .command('export')
-    .description(
-      'export a cluster as deployment files for other machines, or export its data',
+    .description('export a cluster as deployment files for other machines, or export its data')
+    .argument(
+      '[target]',
+      'compose, swarm, kubernetes or cloud-config; omit it to export only the data',
     )
-    .argument('[target]', 'compose, swarm, kubernetes or cloud-config; omit it to export only the data')
     .argument('[name]', 'cluster name')
     .option(
       '--store <store>',

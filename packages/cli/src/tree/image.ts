@@ -15,14 +15,13 @@ export function addImages(program: Command, context: Context): void {
     addOutput(
       image
         .command('build')
-        .description('build missing images; the base image is pulled from a registry only if Debian cannot be built locally')
+        .description(
+          'build missing images; the base image is pulled from a registry only if Debian cannot be built locally',
+        )
         .argument('[targets...]', `node, ${componentImages.join(', ')}, cli, cluster; or all`)
         .option('--mirror <url>', 'the Debian mirror to download packages from')
         .option('--base <image>', 'the base image; it must contain Node and apt')
-        .option(
-          '--pull',
-          'pull the base image first (--base, or else node:24-bookworm-slim)',
-        )
+        .option('--pull', 'pull the base image first (--base, or else node:24-bookworm-slim)')
         .option('--no-pull', 'never contact a registry'),
     ),
   ).action(async (targets: readonly string[], flags: BuildFlags) =>

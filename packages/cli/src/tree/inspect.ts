@@ -17,7 +17,11 @@ export function addInspect(program: Command, context: Context, exit: Exit): void
       .description('show node logs merged by time (default: the etcd log of every node)')
       .argument('[nodes...]', 'node names or roles, or a cluster name')
       .option('-f, --follow', 'keep printing new lines')
-      .option('--unit <unit>', 'the unit whose log to show, such as etcd2 or fleet.service', 'etcd2.service')
+      .option(
+        '--unit <unit>',
+        'the unit whose log to show, such as etcd2 or fleet.service',
+        'etcd2.service',
+      )
       .option('--grep <expression>', 'show only lines that match this regular expression')
       .option('--since <duration>', 'show only lines newer than this, such as 5m')
       .option(
@@ -55,7 +59,11 @@ export function addInspect(program: Command, context: Context, exit: Exit): void
         .command('wait')
         .description('wait for a condition: ready, leader, converged, key/PATH, unit/UNIT=STATE')
         .argument('[condition]', 'the condition (same as --for), or a cluster name')
-        .option('--for <condition>', 'the condition to wait for, such as unit/web@1=running', 'ready')
+        .option(
+          '--for <condition>',
+          'the condition to wait for, such as unit/web@1=running',
+          'ready',
+        )
         .option('--timeout <duration>', 'how long to wait', '60s'),
     ),
   ).action(async (condition: string | undefined, flags: WaitFlags) =>
@@ -63,7 +71,11 @@ export function addInspect(program: Command, context: Context, exit: Exit): void
   );
   addTalk(
     addOutput(
-      program.command('version').description('show the versions of Corral and Node, and the etcd versions that Corral reports'),
+      program
+        .command('version')
+        .description(
+          'show the versions of Corral and Node, and the etcd versions that Corral reports',
+        ),
     ),
   ).action(async (flags: CommonOptions) =>
     (await import('../commands/help/help.js')).runVersion(flags, context),
@@ -93,8 +105,10 @@ function addPrograms(program: Command, context: Context, exit: Exit): void {
         await (await import('../commands/etcdctl/etcdctl.js')).runEtcdctl(words, flags, context),
       ),
   );
-  add('fleetctl', 'run fleetctl against the cluster, with unit files from the current directory').action(
-    async (words: readonly string[], flags: CommonOptions) =>
-      exit(await (await import('../commands/fleetctl.js')).runFleetctl(words, flags, context)),
+  add(
+    'fleetctl',
+    'run fleetctl against the cluster, with unit files from the current directory',
+  ).action(async (words: readonly string[], flags: CommonOptions) =>
+    exit(await (await import('../commands/fleetctl.js')).runFleetctl(words, flags, context)),
   );
 }

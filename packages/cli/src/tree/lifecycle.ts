@@ -88,12 +88,22 @@ export function addLifecycle(program: Command, context: Context, exit: Exit): vo
 function addUp(program: Command, context: Context): void {
   const up = program
     .command('up')
-    .description('boot a cluster (default: 3 central nodes, which are etcd members, and 2 workers, which run proxies)')
+    .description(
+      'boot a cluster (default: 3 central nodes, which are etcd members, and 2 workers, which run proxies)',
+    )
     .argument('[name]', 'cluster name')
-    .option('--runtime <runtime>', 'how nodes run: process, docker or auto (default: auto, which uses containers if Docker and the node image are available)')
+    .option(
+      '--runtime <runtime>',
+      'how nodes run: process, docker or auto (default: auto, which uses containers if Docker and the node image are available)',
+    )
     .option('--central <n>', 'number of central nodes (default: 3, or as in the preset)')
     .option('--workers <n>', 'number of workers (default: 2, or as in the preset)')
-    .option('--cloud-config <role=file>', 'the cloud-config for a role, as central=FILE or worker=FILE; repeatable', collect, [])
+    .option(
+      '--cloud-config <role=file>',
+      'the cloud-config for a role, as central=FILE or worker=FILE; repeatable',
+      collect,
+      [],
+    )
     .option(
       '--preset <name>',
       'a cluster architecture from the CoreOS guide. laptop: one machine with a Docker daemon; dev: three ' +
@@ -116,7 +126,10 @@ function addUp(program: Command, context: Context): void {
     )
     .option(...portOption)
     .option('--ignore-unknown', 'treat unknown keys in a cloud-config as warnings')
-    .option('--strict', 'exit with 8 if any part of a cloud-config failed; the cluster keeps running')
+    .option(
+      '--strict',
+      'exit with 8 if any part of a cloud-config failed; the cluster keeps running',
+    )
     .option('--recreate', 'first remove the existing cluster with this name, including its data')
     .option('--no-pull', 'never contact a registry for the node image')
     .option('--keep-on-failure', 'keep the cluster for debugging if the boot fails')

@@ -3,7 +3,15 @@ import type { Command } from 'commander';
 import type { AddFlags, RemoveFlags } from '../commands/node.js';
 import type { CommonOptions } from '../options/forms.js';
 import type { Context } from '../context/context.js';
-import { addConsent, addList, addListOutput, addName, addOutput, nodeHelp, userOption } from './options.js';
+import {
+  addConsent,
+  addList,
+  addListOutput,
+  addName,
+  addOutput,
+  nodeHelp,
+  userOption,
+} from './options.js';
 
 const load = () => import('../commands/node.js');
 
@@ -15,7 +23,12 @@ export function addNodes(program: Command, context: Context): void {
     (await load()).runNodeList(name, flags, context),
   );
   addOutput(
-    addName(node.command('inspect').description('show the details of a node').argument('<node>', nodeHelp)),
+    addName(
+      node
+        .command('inspect')
+        .description('show the details of a node')
+        .argument('<node>', nodeHelp),
+    ),
   ).action(async (target: string, flags: CommonOptions) =>
     (await load()).runInspect(target, flags, context),
   );

@@ -10,14 +10,23 @@ export function addUpgrade(program: Command, context: Context): void {
       program
         .command('upgrade')
         .description('reboot the nodes into a new system (image or programs), one at a time')
-        .option('--to <image>', 'the new image for container nodes (default: the image of this installation)')
+        .option(
+          '--to <image>',
+          'the new image for container nodes (default: the image of this installation)',
+        )
         .option(
           '--from <dir>',
           'run the programs of this working tree instead of the installed ones',
         )
-        .option('--plan', 'show the plan, or the progress of a running upgrade, without changing anything')
+        .option(
+          '--plan',
+          'show the plan, or the progress of a running upgrade, without changing anything',
+        )
         .option('--no-pull', 'never contact a registry when building the image')
-        .option('--timeout <duration>', 'fail after this long; the node in progress is finished first')
+        .option(
+          '--timeout <duration>',
+          'fail after this long; the node in progress is finished first',
+        )
         .addHelpText(
           'after',
           `

@@ -122,7 +122,9 @@ describe('members that are no nodes', () => {
     });
 
     expect(degraded).toMatch(/^DEGRADED {2}3 of 4 voting members · one more loss stops writes$/m);
-    expect(degraded).toMatch(/^1 more member that is not a node of this cluster: n4 \(no response\)$/m);
+    expect(degraded).toMatch(
+      /^1 more member that is not a node of this cluster: n4 \(no response\)$/m,
+    );
     expect(healthy).toMatch(/^HEALTHY {2}can lose 1 of 4 voting members$/m);
     expect(healthy).toMatch(/^1 more member that is not a node of this cluster: n4$/m);
   });
@@ -303,6 +305,8 @@ describe('units of fleet', () => {
     ]);
     expect(fleetLinesOf({ nodes: ['n1'], units: [] })).toEqual([]);
     expect(fleetLinesOf(undefined)).toEqual([]);
-    expect(fleetLinesOf(null)).toEqual(['  the store is unavailable, so units cannot be listed or scheduled']);
+    expect(fleetLinesOf(null)).toEqual([
+      '  the store is unavailable, so units cannot be listed or scheduled',
+    ]);
   });
 });

@@ -201,7 +201,10 @@ async function engineOf(
       ({ name, cloudConfig }) => name === node.name && /docker/.test(cloudConfig.text),
     );
     if (isAskedFor)
-      tell(context, `corral: DOCKER_HOST still points to this machine's Docker daemon: ${error.message}\n`);
+      tell(
+        context,
+        `corral: DOCKER_HOST still points to this machine's Docker daemon: ${error.message}\n`,
+      );
     return undefined;
   }
 }

@@ -23,7 +23,8 @@ export function runHelp(topic: readonly string[], program: Command, context: Con
   const id = ids.find((one) => one === first.toUpperCase());
   if (id !== undefined && rest.length === 0) show(context, explain(id, explanations[id], context));
   else if (first === 'errors') show(context, listErrors());
-  else if (/^E_/i.test(first)) throw unknownTopic(first, ids, 'To list all error IDs: corral help errors');
+  else if (/^E_/i.test(first))
+    throw unknownTopic(first, ids, 'To list all error IDs: corral help errors');
   else commandOf(topic, program).outputHelp();
 }
 

@@ -201,7 +201,8 @@ async function noLog(
     .find(({ name, reason }) => [unit, `${unit}.service`].includes(name) && reason !== undefined);
   const why = state === undefined ? '' : ` (${state.state}: ${state.reason ?? ''})`;
   const known = await unitsWithLogs(accesses);
-  const there = known.length === 0 ? 'no unit has run there' : `units with logs: ${known.join(' ')}`;
+  const there =
+    known.length === 0 ? 'no unit has run there' : `units with logs: ${known.join(' ')}`;
   return new ClusterError('E_FAILED', `no log of ${unit} on ${nodes}${why}; ${there}`, {
     details: { units: known },
     remedies: known.slice(0, 1).map((one) => logsOf(cluster, chosen, one)),

@@ -174,7 +174,8 @@ async function runtimeOf(
 ): Promise<ChosenRuntime> {
   if (asked !== 'auto') return { runtime: asked, why: '' };
   const needed = architectures[preset].runtime;
-  if (needed !== undefined) return { runtime: needed, why: `--preset ${preset} requires containers` };
+  if (needed !== undefined)
+    return { runtime: needed, why: `--preset ${preset} requires containers` };
   return there === undefined ? chooseRuntime(environment) : { runtime: there.runtime, why: '' };
 }
 
