@@ -89,7 +89,7 @@ describe('corral dev', () => {
     expect(stderr).toContain('1 central node: writes wait while it restarts');
     expect(stderr, 'nobody asked for a look at the types').not.toContain('types');
     expect(await versionOf('n1')).toBe('3.5.50');
-    expect(again.stdout).toMatch(/^no change: kv-raft [0-9a-f]{12} is on n1 already\n$/);
+    expect(again.stdout).toMatch(/^no change: kv-raft [0-9a-f]{12} is already on n1\n$/);
   });
 
   it('-o json is one object: code, nodes and times', async () => {
@@ -275,7 +275,7 @@ describe('corral dev', () => {
     [
       ['dev'],
       2,
-      /E_USAGE \(2\) {2}which component\? kv-raft, flanneld, discovery-service, cloudinit/,
+      /E_USAGE \(2\) {2}specify a component: kv-raft, flanneld, discovery-service, cloudinit/,
     ],
     [
       ['dev', 'clock'],

@@ -404,7 +404,7 @@ export function processCases(folder: string, repository: string) {
     // a small disk
     {
       advice: 'corral up *',
-      beside: [{ advice: 'corral gc', shows: /^ended/m }],
+      beside: [{ advice: 'corral gc', shows: /^killed \d+ process/m }],
       raise: `unshare -Urm true || exit 0; unshare -Urm sh -c 'mount -t tmpfs -o size=64m none ${folder} && CORRAL_HOME=${folder} corral up small --central 1 --workers 0' && exit 98`,
       unless: 'this machine has no name spaces for users',
       fill: { ELSEWHERE: `${folder}/elsewhere` },
