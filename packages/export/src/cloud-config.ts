@@ -66,26 +66,26 @@ function usage(
   const data = isMember ? dataToMount(cluster) : undefined;
   const addresses = addressesIn(text);
   return [
-    `This file is for ${[node, ...others].map(({ name }) => name).join(' ')}. CHANGE marks what depends on your machines.`,
+    `This file is for ${[node, ...others].map(({ name }) => name).join(' ')}. CHANGE marks the values to adapt to your machines.`,
     '',
-    'Each machine needs Docker 20.10 or later, and coreos-cloudinit. Flatcar Container Linux has both. Elsewhere',
-    'install Corral, which brings the program. It changes a machine only where the folder /usr/share/coreos exists.',
+    'Each machine needs coreos-cloudinit and Docker 20.10 or later. Flatcar Container Linux has both. On other systems,',
+    'install Corral, which includes coreos-cloudinit. It only modifies a machine that has the directory /usr/share/coreos.',
     ...finding,
     ...(store.kind === 'corral'
       ? [
           '',
-          'Make the image, and bring it to each machine:',
+          'Build the image and copy it to each machine:',
           'corral image build etcd2',
           `docker save ${store.image} | ssh MACHINE docker load`,
         ]
       : []),
     ...(data === undefined
       ? []
-      : ['', 'Members begin with data. Copy them to each machine:', copyCommand(cluster, data)]),
+      : ['', 'The members start with exported data. Copy it to each machine:', copyCommand(cluster, data)]),
     '',
-    'Then run on each of these machines, at each boot:',
+    'Then run this on each of these machines, at every boot:',
     `${addresses}coreos-cloudinit --from-file=${file}`,
-    ...(addresses === '' ? [] : ['ADDRESS is that of the machine, as the others reach it.']),
+    ...(addresses === '' ? [] : ['ADDRESS is the address at which the other machines reach this one.']),
     ...(isMember ? copyKeysUsage(cluster, clientUrl(node, 'ADDRESS')) : []),
   ];
 }
@@ -108,29 +108,29 @@ function textFor(cluster: ExportedCluster, { file, nodes: [node] }: Group): Body
     text: node.cloudConfig,
     finding: [],
     missing: [
-      { what: `the store in ${file}`, why, instead: 'the file is as it was' },
+      { what: `the store in ${file}`, why, instead: 'the file is unchanged' },
       ...(asked.length === 0
         ? []
         : [{ what: `${asked.map(([name]) => name).join(' ')} in ${file}`, why }]),
     ],
   });
-  if (!/^#cloud-config\b/.test(node.cloudConfig)) return asIs('it is no cloud-config');
+  if (!/^#cloud-config\b/.test(node.cloudConfig)) return asIs('it is not a cloud-config');
   // All scalars stay as they are written: `0644`, `on`, `1.10`.
   const options = { schema: 'failsafe', uniqueKeys: false } as const;
   // The first one counts for coreos-cloudinit, too.
   const [document] = parseAllDocuments(node.cloudConfig, options);
   const coreos = document?.get('coreos');
-  if (document === undefined || !isMap(coreos)) return asIs('it has no section coreos');
+  if (document === undefined || !isMap(coreos)) return asIs('it has no coreos section');
   if (document.errors.length > 0) return asIs('its YAML has errors');
   const section = coreos.get('etcd2');
-  if (!isMap(section)) return asIs('it has no section etcd2');
+  if (!isMap(section)) return asIs('it has no etcd2 section');
   const finding = findMembersAnew(section, cluster, node);
   const missing = missingUnits(coreos, file);
   if (node.role === 'proxy' && cluster.store.kind === 'etcd' && !cluster.store.servesV2) {
     missing.push({
       what: `the proxy in ${file}`,
-      why: 'an etcd without the v2 API cannot be one',
-      instead: 'run "etcd gateway start" there',
+      why: 'an etcd without the v2 API cannot act as a proxy',
+      instead: 'run "etcd gateway start" there instead',
     });
   }
   const unit = storeUnitIn(coreos);
@@ -138,8 +138,8 @@ function textFor(cluster: ExportedCluster, { file, nodes: [node] }: Group): Body
   if (!addContent(unit, unitOf(cluster, node))) {
     missing.push({
       what: `the image in ${file}`,
-      why: `it has a ${storeUnit} of its own`,
-      instead: 'that one starts the store',
+      why: `it defines its own ${storeUnit}`,
+      instead: 'that unit starts etcd',
     });
   }
   return { text: document.toString({ lineWidth: 0 }), finding, missing };
@@ -154,7 +154,7 @@ function missingUnits(coreos: YAMLMap, file: string): Omission[] {
     return name === storeUnit || name.startsWith('docker.') ? [] : [name];
   });
   if (names.length === 0) return [];
-  return [{ what: `${names.join(' ')} in ${file}`, why: 'the machine has to have these units' }];
+  return [{ what: `${names.join(' ')} in ${file}`, why: 'these units must already exist on the machine' }];
 }
 
 function storeUnitIn(coreos: YAMLMap): YAMLMap {
@@ -240,7 +240,7 @@ After=docker.service
 Environment=${own.join(' ')}
 ExecStartPre=/bin/sh -c 'env | grep -o "^ETCD_[A-Z0-9_]*" >/run/etcd2.variables'
 ExecStartPre=-/usr/bin/docker rm --force etcd2
-# CHANGE the image, if yours is another one.${store.kind === 'corral' ? ' One of your registry needs no "--pull never".' : ''}
+# CHANGE the image if you use a different one.${store.kind === 'corral' ? ' For an image in your registry, remove "--pull never".' : ''}
 ExecStart=/usr/bin/docker run ${words.join(' ')}
 ExecStop=/usr/bin/docker stop etcd2
 Restart=always

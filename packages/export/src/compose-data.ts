@@ -18,7 +18,7 @@ export function dataUsage(cluster: ExportedCluster, command: string): readonly s
   if (data === undefined) return [];
   const mounted = dataToMount(cluster);
   if (mounted !== undefined) {
-    return ['', `Members begin with the data in ${mounted}.`, keepFolder];
+    return ['', `The members start with the data in ${mounted}.`, keepFolder];
   }
   if (data.hasSnapshot !== true) return [];
   const folder = shellWord(data.folder.replace(/^\.\//, ''));
@@ -27,7 +27,7 @@ export function dataUsage(cluster: ExportedCluster, command: string): readonly s
     const run = `${command} run --rm --no-deps -v ${from}:${initialDataFolder}:ro ${serviceName(node)}`;
     return `${run} ${restoreMember(cluster, node)}`;
   });
-  return ['', 'Before the first start, give each member its data:', ...restores];
+  return ['', 'Before the first start, restore the data of each member:', ...restores];
 }
 
 /** Run in a container with the volume of the member and the exported folder. */

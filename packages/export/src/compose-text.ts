@@ -43,8 +43,8 @@ export function tlsUsage(cluster: ExportedCluster, also: string): readonly strin
   const names = cluster.nodes.map((node) => serviceName(node)).join(' ');
   return [
     '',
-    `CHANGE: put ${files.join(' ')} into the folder tls beside this file.`,
-    `The certificates have to name ${names} and ${also}.`,
+    `CHANGE: put ${files.join(' ')} in a directory named tls next to this file.`,
+    `The certificates must be valid for ${names} and ${also}.`,
   ];
 }
 

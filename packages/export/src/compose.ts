@@ -36,15 +36,15 @@ function usage(cluster: ExportedCluster): readonly string[] {
   const command = `docker-compose -p ${cluster.name}`;
   const [first] = membersOf(cluster);
   return [
-    'All nodes run on one machine. CHANGE marks what depends on yours.',
+    'All nodes run on one machine. CHANGE marks the values to adapt to it.',
     ...tlsUsage(cluster, 'localhost'),
     ...dataUsage(cluster, command),
     '',
-    `${command} up -d    starts it; newer releases are called "docker compose"`,
+    `${command} up -d    starts the cluster; in newer releases the command is "docker compose"`,
     `${command} ps       shows whether the nodes are healthy`,
-    `${command} down     ends it; the data stay in the volumes, unless you add -v`,
+    `${command} down     stops the cluster; the volumes keep the data, unless you add -v`,
     '',
-    `After a change give it to one member at a time: ${command} up -d ${first === undefined ? '' : serviceName(first)}`,
+    `After editing this file, update one member at a time: ${command} up -d ${first === undefined ? '' : serviceName(first)}`,
     ...(first === undefined ? [] : importUsage(cluster, clientUrl(first, hostHere(first)))),
   ];
 }
@@ -55,7 +55,7 @@ function common(cluster: ExportedCluster): string {
   image: ${value(cluster.store.image)}
   restart: unless-stopped
   stop_grace_period: 30s
-  # CHANGE: the memory that a node may use.
+  # CHANGE: the memory limit of each node.
   mem_limit: 2g
 ${logging}  healthcheck:
     test: ${list(healthCheck(cluster, 'quorum'))}

@@ -12,9 +12,9 @@ export function importUsage(cluster: ExportedCluster, endpoint: string): readonl
   const flags = '--ca-file, --cert-file and --key-file';
   return [
     '',
-    `When the members run, write the keys of the v2 API${certificateHint(endpoint, flags)}:`,
+    `Once the members are running, import the v2 keys${certificateHint(endpoint, flags)}:`,
     command,
-    "This etcdctl is Corral's own, which is in its folder dist/bin.",
+    "Use Corral's etcdctl for this, from its dist/bin directory.",
   ];
 }
 
@@ -25,9 +25,9 @@ export function copyKeysUsage(cluster: ExportedCluster, endpoint: string): reado
   const flags = '--dest-cacert, --dest-cert and --dest-key';
   const mirrored = [
     '',
-    `When the members run, copy the keys of the v3 API from "${name}", which has to run, too${certificateHint(endpoint, flags)}:`,
+    `Once the members are running, copy the v3 keys from "${name}", which must also be running${certificateHint(endpoint, flags)}:`,
     `(eval "$(corral env -n ${shellWord(name)} --api v3)"; etcdctl make-mirror ${endpoint})`,
-    'It prints the number of copied keys every 30 seconds. Press Ctrl-C when the number stays the same.',
+    'It prints the number of copied keys every 30 seconds. Press Ctrl-C when the number stops growing.',
   ];
   return [...(data?.hasSnapshot === true ? mirrored : []), ...importUsage(cluster, endpoint)];
 }
@@ -37,12 +37,12 @@ export function omitData({ store, data }: ExportedCluster): readonly Omission[] 
   if (store.kind === 'corral' || data === undefined) return [];
   if (data.hasSnapshot !== true && data.v2Keys === undefined) return [];
   const also =
-    data.hasSnapshot === true ? ', without leases, users and revisions of the v3 API' : '';
+    data.hasSnapshot === true ? ' (this omits v3 leases, users and revisions)' : '';
   return [
     {
       what: `the data in ${data.folder}`,
-      why: 'members of a real etcd begin empty here',
-      instead: `copy the keys by the commands in the file of the members${also}, or export with --store corral`,
+      why: 'real etcd members start empty with this target',
+      instead: `copy the keys with the commands in the members' file${also}, or export with --store corral`,
     },
   ];
 }

@@ -23,18 +23,18 @@ export function findMembersAnew(
   set(section, 'discovery', `http://${ownService}/TOKEN`, ' CHANGE');
   return [
     '',
-    "Each cluster needs a new token. Run Corral's discovery service (in its folder dist/bin) on a machine that all",
-    'others reach at the address DISCOVERY, and write the URL that it answers into each file:',
+    "Each cluster needs a new token. Run Corral's discovery service (in its dist/bin directory) on a machine that all",
+    'others can reach at the address DISCOVERY, and put the URL that it returns in each file:',
     `discovery-service --addr ${ownService} --data-dir /var/lib/discovery &`,
     `curl 'http://${ownService}/new?size=${membersOf(cluster).length}'`,
-    'Or give each member a name, and list them all in initial-cluster in place of discovery.',
+    'Alternatively, name each member and list them all in initial-cluster instead of using discovery.',
   ];
 }
 
 /** Units and files of the user stay as they are. */
 export function publicServiceIn(text: string, file: string): readonly Omission[] {
   if (!text.includes(publicHost)) return [];
-  const instead = "name a service of your own there, such as Corral's discovery-service";
+  const instead = "use your own service instead, such as Corral's discovery-service";
   return [{ what: `${publicHost} in ${file}`, why: 'the public service is deprecated', instead }];
 }
 
@@ -61,8 +61,8 @@ function listMembers(
   set(section, 'initial-cluster', list.join(','), changeAddresses);
   return [
     '',
-    'From 3.7 on etcd takes no discovery URL, so initial-cluster lists the members, with their addresses as names.',
-    `Write the ${side} address of each member there, in place of ADDRESS-1 and so on.`,
+    'etcd 3.7 and later accept no discovery URL, so initial-cluster lists the members, with their addresses as names.',
+    `Replace ADDRESS-1 and so on with the ${side} address of each member.`,
   ];
 }
 

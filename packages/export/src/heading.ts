@@ -16,7 +16,7 @@ export function heading(
   const also = proxies.length === 0 ? '' : `, proxies ${names(proxies)}`;
   const parts = [
     `The cluster "${cluster.name}" for ${engine}: members ${names(membersOf(cluster))}${also}.`,
-    `Its data are kept as "${cluster.token}". ${keptBy(cluster)}`,
+    `Its data is stored under the name "${cluster.token}". ${keptBy(cluster)}`,
     '',
     ...lines,
     ...(omissions.length === 0 ? [] : ['', 'Not carried over:']),
@@ -27,8 +27,8 @@ export function heading(
 
 function keptBy({ data }: ExportedCluster): string {
   return data === undefined
-    ? 'A new export goes on with them, unless it has --data.'
-    : 'No other export has them: to go on with them, change this file.';
+    ? 'A new export reuses this data, unless you pass --data.'
+    : 'No other export uses this data: to keep it, edit this file instead of exporting again.';
 }
 
 export function describeOmission({ what, why, instead }: Omission): string {
@@ -38,6 +38,6 @@ export function describeOmission({ what, why, instead }: Omission): string {
 /** Beside the image in every file for containers. */
 export function imageHint({ store }: ExportedCluster): string {
   return store.kind === 'corral'
-    ? '"corral image build etcd2" makes it. For other machines: docker save IMAGE | ssh MACHINE docker load'
-    : 'CHANGE the version for another release of https://github.com/etcd-io/etcd/releases, or the registry.';
+    ? 'Build it with "corral image build etcd2". For other machines: docker save IMAGE | ssh MACHINE docker load'
+    : 'CHANGE the registry, or the version (see https://github.com/etcd-io/etcd/releases), if needed.';
 }

@@ -8,7 +8,7 @@ export const initialDataFolder = '/initial-data';
 
 /** For engines that start no container whose mounted folder is gone. */
 export const keepFolder =
-  'Keep that folder: no member starts without it. To delete it, first delete the lines here that mount it.';
+  'Keep that directory: no member starts without it. Before you delete it, remove the lines in this file that mount it.';
 
 /** Data that the store reads when it begins. */
 export function dataToMount({ store, data }: ExportedCluster): string | undefined {

@@ -57,7 +57,7 @@ function omitNames(members: readonly ExportedNode[], name: string): readonly Omi
   return [
     {
       what: `the names ${names.join(' ')}`,
-      why: 'members are called as their pods',
+      why: 'members are named after their pods',
       instead: podNames.join(' '),
     },
   ];
@@ -69,8 +69,8 @@ function omitProxies(cluster: ExportedCluster): readonly Omission[] {
   return [
     {
       what: `the proxies on ${proxies.join(' ')}`,
-      why: 'a service passes connections on to the members',
-      instead: `the service ${objectName(cluster.name)}`,
+      why: 'a Service forwards connections to the members',
+      instead: `use the Service ${objectName(cluster.name)}`,
     },
   ];
 }
@@ -87,7 +87,7 @@ function omitDifferences(members: readonly ExportedNode[]): readonly Omission[] 
       {
         what: `${variable} of ${differing.map(({ name }) => name).join(' ')}`,
         why: 'all pods have the same settings',
-        instead: `that of ${first?.name ?? ''}: ${value ?? 'not set'}`,
+        instead: `they use the value of ${first?.name ?? ''}: ${value ?? 'not set'}`,
       },
     ];
   });
@@ -96,12 +96,12 @@ function omitDifferences(members: readonly ExportedNode[]): readonly Omission[] 
 function usage(cluster: ExportedCluster, member: ExportedNode): readonly string[] {
   const name = objectName(cluster.name);
   return [
-    'It fits the schema of the API. It was not run on a cluster of Kubernetes.',
-    'CHANGE marks what depends on your machines.',
+    'This file is valid against the API schema, but has not been tested on a Kubernetes cluster.',
+    'CHANGE marks the values to adapt to your machines.',
     ...(cluster.store.kind === 'corral'
       ? [
           '',
-          'Make the image by "corral image build etcd2", push it to your registry, and write its name there into',
+          'Build the image with "corral image build etcd2", push it to your registry, and put its name in that registry into',
           'this file.',
         ]
       : []),
@@ -111,13 +111,13 @@ function usage(cluster: ExportedCluster, member: ExportedNode): readonly string[
     ...dataUsage(cluster, name),
     `kubectl rollout status statefulset/${name}`,
     '',
-    `Programs in the same namespace reach it at ${clientUrl(member, name)}.`,
+    `Applications in the same namespace can connect to ${clientUrl(member, name)}.`,
     ...(dataToMount(cluster) === undefined
       ? []
       : [
           '',
-          'When all members run, take the initContainers, ETCD_INITIAL_DATA and its mount out of this file: a member',
-          'that is added later has nothing to wait for.',
+          'Once all members are running, remove the initContainers, ETCD_INITIAL_DATA and its mount from this file.',
+          'Otherwise a member that is added later waits for data that it does not need.',
         ]),
     ...copyKeys(cluster, member),
   ];
@@ -130,8 +130,8 @@ function dataUsage(cluster: ExportedCluster, name: string): readonly string[] {
   const pods = membersOf(cluster).map((_, i) => `${name}-${i}`);
   return [
     '',
-    `Members begin with the data in ${folder}, and wait until each of them has a copy. When`,
-    `"kubectl get pods -l app=${name}" says Init:0/1 for all of them, run:`,
+    `The members start with the data in ${folder}, and each waits until it has a copy. When`,
+    `"kubectl get pods -l app=${name}" shows Init:0/1 for all of them, run:`,
     `for pod in ${pods.join(' ')}; do`,
     `  kubectl cp ${shellWord(folder)} $pod:${volumeFolder}/copy -c initial-data &&`,
     `  kubectl exec $pod -c initial-data -- mv ${volumeFolder}/copy ${volumeFolder}/initial-data`,
@@ -152,7 +152,7 @@ function secretUsage(cluster: ExportedCluster, name: string): readonly string[] 
   return [
     '',
     // Node takes no wildcard with a single label behind it, and etcd looks for the address of whoever calls.
-    'The certificates have to name all of these, and members that are added later:',
+    'The certificates must be valid for all of these names, and for members that are added later:',
     [name, ...pods, 'localhost'].join(' '),
     `kubectl create secret generic ${name}-tls \\`,
     ...given.join(' \\\n').split('\n'),
@@ -170,7 +170,7 @@ function copyKeys(cluster: ExportedCluster, member: ExportedNode): readonly stri
   const forward = `kubectl port-forward service/${objectName(cluster.name)} ${port}:${clientPort(member)}`;
   return [
     '',
-    'Members begin empty. To give them keys, let this run in another terminal:',
+    'The members start empty. To copy keys to them, keep this running in another terminal:',
     forward,
     ...usage,
   ];
@@ -180,7 +180,7 @@ function waitForData(cluster: ExportedCluster): string {
   if (dataToMount(cluster) === undefined) return '';
   return `      initContainers:
         - name: initial-data
-          # CHANGE: an image with sh and tar that the machines can fetch.
+          # CHANGE: an image with sh and tar that the machines can pull.
           image: busybox:1.36
           command: ["sh", "-c", "until [ -e ${volumeFolder}/initial-data ]; do sleep 1; done"]
           volumeMounts:
@@ -191,7 +191,7 @@ function waitForData(cluster: ExportedCluster): string {
 
 function services(cluster: ExportedCluster, member: ExportedNode): string {
   const own = objectName(cluster.name);
-  return `# For clients: leads to the members that are ready.
+  return `# For clients: routes to the members that are ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -205,7 +205,7 @@ spec:
     - name: client
       port: ${clientPort(member)}
 ---
-# Gives each member a name that stays, also before it is ready: members find each other by it.
+# Gives each member a stable DNS name, even before it is ready. Members use it to find each other.
 apiVersion: v1
 kind: Service
 metadata:
@@ -225,7 +225,7 @@ spec:
 
 function budget(cluster: string): string {
   const name = objectName(cluster);
-  return `# Machines that are emptied take one member at a time, so a majority stays.
+  return `# Draining machines evicts only one member at a time, which preserves quorum.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -249,9 +249,9 @@ metadata:
 spec:
   serviceName: ${name}-peers
   replicas: ${count}
-  # All start at once: a member is ready only when a majority is there.
+  # Start all pods at once: a member only becomes ready when a majority is running.
   podManagementPolicy: Parallel
-  # A new image or setting goes to one member after the other, when the one before is ready.
+  # A new image or setting is rolled out to one member at a time, once the previous one is ready.
   updateStrategy:
     type: RollingUpdate
   selector:
@@ -262,7 +262,7 @@ spec:
       labels:
         app: ${name}
     spec:
-      # Kubernetes would otherwise set variables that etcd takes for its own.
+      # Kubernetes would otherwise set variables that etcd mistakes for its own settings.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
 ${placement(name)}${waitForData(cluster)}      containers:
@@ -292,7 +292,7 @@ function placement(name: string): string {
 function container(cluster: ExportedCluster, member: ExportedNode, count: number): string {
   const isOwn = cluster.store.kind === 'corral';
   return `        - name: etcd
-          # CHANGE: an image that the machines can fetch${isOwn ? `; push this one to your registry` : ''}.
+          # CHANGE: an image that the machines can pull${isOwn ? `; push this one to your registry` : ''}.
           image: ${scalar(cluster.store.image)}
           ports:
             - containerPort: ${clientPort(member)}
@@ -302,8 +302,8 @@ function container(cluster: ExportedCluster, member: ExportedNode, count: number
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-${environment(cluster, member, count)}          # Ready while it has a leader. A restart does not bring a quorum back, so it is started again only when
-          # it takes no connection.
+${environment(cluster, member, count)}          # A member is ready while it has a leader. A restart does not restore quorum, so a member is only
+          # restarted when it stops accepting connections.
           readinessProbe:
 ${readinessProbe(member)}            periodSeconds: 5
             timeoutSeconds: 3
@@ -332,7 +332,7 @@ function volumeClaim(cluster: ExportedCluster): string {
       spec:
         accessModes:
           - ReadWriteOnce
-        # CHANGE: storageClassName, if the usual one is slow: each write waits for the disk.
+        # CHANGE: set storageClassName if the default class is slow, because each write waits for the disk.
         resources:
           requests:
             storage: 10Gi

@@ -37,7 +37,7 @@ export const swarm: Writer = (cluster) => {
     `${common(cluster)}\n${sharedBlocks(cluster)}services:`,
     cluster.nodes.map((node) => service(cluster, node)).join('\n'),
     `volumes:\n${volumes(cluster)}`,
-    `# Other stacks reach the members here: external: true, name: ${cluster.name}_store
+    `# Other stacks can reach the members on this network: external: true, name: ${cluster.name}_store
 networks:
   store:
     driver: overlay
@@ -63,26 +63,26 @@ function usage(cluster: ExportedCluster): readonly string[] {
   const [first] = members;
   const all = members.map(serviceName).join(' ');
   return [
-    'CHANGE: say once on a manager which machine has which member. "docker node ls" lists the machines:',
+    'CHANGE: run this once on a manager to assign each member to a machine. "docker node ls" lists the machines:',
     ...labelCommands(labelOf(cluster), members),
     ...(proxies.length === 0
       ? []
       : [
-          'Likewise for proxies. A machine takes one, also beside a member. One that no machine is labelled for does',
-          'not start; one that several are labelled for moves when its machine fails:',
+          'Do the same for proxies. A machine can run one proxy, even next to a member. A proxy does not start if no machine',
+          'has its label. If several machines have its label, it moves when its machine fails:',
           ...labelCommands(proxyLabelOf(cluster), proxies),
         ]),
     ...tlsUsage(cluster, 'the machines'),
     ...copyData(cluster),
     ...warnings(cluster),
     '',
-    `docker stack deploy -c stack.yaml ${name}    starts it`,
+    `docker stack deploy -c stack.yaml ${name}    starts the cluster`,
     `docker stack ps ${name}                      shows where the nodes run`,
-    `docker stack rm ${name}                      ends it; the data stay in the volumes of the machines`,
+    `docker stack rm ${name}                      stops the cluster; the volumes on the machines keep the data`,
     '',
-    'A new image or setting reaches one member at a time, so that the others keep the quorum:',
+    'Roll out a new image or setting to one member at a time, so that the others keep quorum:',
     `  for node in ${all}; do docker service update --image IMAGE ${name}_$node || break; done`,
-    'Deploying a changed file starts all changed members at once: change one, deploy, wait, change the next.',
+    'Deploying an edited file restarts all changed members at once: change one, deploy, wait, then change the next.',
     ...(first === undefined ? [] : importUsage(cluster, clientUrl(first, 'MACHINE-1'))),
   ];
 }
@@ -100,14 +100,14 @@ function warnings({ store, nodes: [node] }: ExportedCluster): readonly string[] 
     ...(isOpen
       ? [
           '',
-          `Port ${clientPort(node)} of the machines is open to all who reach them: Docker opens it past firewalls such as ufw.`,
+          `Port ${clientPort(node)} is open to anyone who can reach the machines: Docker bypasses firewalls such as ufw.`,
         ]
       : []),
     ...(store.kind === 'corral'
       ? [
           '',
-          'Engines of a swarm ask Docker Hub for the image at each start, and would run one of that name from there.',
-          'Push the image to a registry of yours and name it here, or copy it to each machine and give its dockerd',
+          'Swarm looks for the image on Docker Hub at every start, and would run an image of the same name from there.',
+          'Push the image to your own registry and put that name here, or copy it to each machine and run its dockerd with',
           'the variable DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1.',
         ]
       : []),
@@ -120,7 +120,7 @@ function copyData(cluster: ExportedCluster): readonly string[] {
   const onMachine = dataOnMachine(cluster);
   const copy = [
     '',
-    'Members begin with data. Copy them to each machine with a member first:',
+    'The members start with exported data. First copy it to each machine that runs a member:',
     `  ${copyCommand(cluster, data.folder)}`,
   ];
   if (store.kind === 'corral') return [...copy, keepFolder];
@@ -129,7 +129,7 @@ function copyData(cluster: ExportedCluster): readonly string[] {
     const run = `docker run --rm -v ${volume} -v ${onMachine}:${initialDataFolder}:ro ${shellWord(store.image)}`;
     return `  ${run} ${restoreMember(cluster, node)}`;
   });
-  return [...copy, 'Then run on the machine of each member the line with its name:', ...restores];
+  return [...copy, "Then, on each member's machine, run the line with that member's name:", ...restores];
 }
 
 function common(cluster: ExportedCluster): string {
@@ -140,13 +140,13 @@ function common(cluster: ExportedCluster): string {
   stop_grace_period: 30s
 ${logging}${health(cluster)}
 x-deploy: &deploy
-  # Names lead to the containers themselves.
+  # Service names resolve directly to the containers.
   endpoint_mode: dnsrr
   restart_policy: { condition: "any", delay: 2s }
-  # "docker service update" returns when the member has run for so long.
+  # "docker service update" returns once the member has been running for the monitor period.
   update_config: { parallelism: 1, order: stop-first, failure_action: pause, monitor: 30s }
   resources:
-    # CHANGE: the memory that a node may use.
+    # CHANGE: the memory limit of each node.
     limits: { memory: 2G }
 `;
 }
@@ -154,7 +154,7 @@ x-deploy: &deploy
 /** A real etcd answers only when it has found the others, and they find it only when it is healthy. */
 function health(cluster: ExportedCluster): string {
   if (cluster.store.kind === 'etcd') {
-    return '  # Swarm names healthy containers alone, and an etcd needs the names of others to become healthy.\n  healthcheck: { disable: true }\n';
+    return '  # Swarm only resolves the names of healthy containers, and etcd must resolve its peers to become healthy.\n  healthcheck: { disable: true }\n';
   }
   return `  healthcheck:
     test: ${list(healthCheck(cluster, 'process'))}

@@ -85,7 +85,7 @@ it('members begin with data: ours by themselves, a real etcd by commands', () =>
   expect(ours['n1']?.environment).toMatchObject({ ETCD_INITIAL_DATA: '/initial-data' });
   expect(ours['w1']?.volumes).toBeUndefined();
   // An engine starts no container whose mounted folder is gone.
-  expect(written(cluster({ data: { folder: './d' } })).text).toContain('Keep that folder');
+  expect(written(cluster({ data: { folder: './d' } })).text).toContain('Keep that directory');
   expect(file.services['n1']?.environment).not.toHaveProperty('ETCD_INITIAL_DATA');
   expect(text).toContain(
     'n2 etcdctl snapshot restore /initial-data/snapshot.db --data-dir /var/lib/etcd/data --name n2',
@@ -150,7 +150,7 @@ it('Swarm keeps each member on the machine with its label, and asks none for a q
   expect(networks?.['store']).not.toHaveProperty('name');
 
   // A port of a machine is open to others, and its engine looks for the image elsewhere.
-  const warnings = ['Port 2379 of the machines is open', 'DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1'];
+  const warnings = ['Port 2379 is open to anyone', 'DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1'];
   for (const warning of warnings) expect(text).toContain(warning);
   expect(written(withTls, 'swarm').text).not.toMatch(/is open|OFFLINE/);
 
@@ -180,7 +180,7 @@ it('certificates of other folders lie in one, each with a name of its own', () =
     ETCD_CLIENT_CERT_AUTH: 'true',
   });
   expect(volumes).toContain('./tls:/etc/etcd/tls:ro');
-  expectInOrder(text, ['have to name a-b and localhost', 'up -d ']);
+  expectInOrder(text, ['must be valid for a-b and localhost', 'up -d ']);
   const stack = written(given, 'swarm').file;
   expect(Object.keys(stack.secrets ?? {})).toHaveLength(5);
   expect(stack.services['a-b']?.secrets).toContainEqual({

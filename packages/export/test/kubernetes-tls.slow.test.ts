@@ -25,7 +25,7 @@ function certified() {
   const folder = mkdtempSync(join(tmpdir(), 'corral-export-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const { text } = kubernetes(exported).files[0];
-  const [, names = ''] = /^# The certificates have to name [^]*?:\n# (.*)$/m.exec(text) ?? [];
+  const [, names = ''] = /^# The certificates must be valid for [^]*?:\n# (.*)$/m.exec(text) ?? [];
   const san = names
     .split(' ')
     .map((name) => `DNS:${name}`)

@@ -25,7 +25,7 @@ export async function readBase(engine: Engine, name: string): Promise<Base> {
     throw new ClusterError('E_IMAGE_MISSING', `the base image ${name} is not on this machine`, {
       remedies: [
         `corral image build --base ${shellWord(name)} --pull`,
-        'corral image build  # on a machine with mmdebstrap: that needs no registry',
+        'corral image build  # needs mmdebstrap, but no registry',
       ],
     });
   }
@@ -39,7 +39,7 @@ export async function readBase(engine: Engine, name: string): Promise<Base> {
   }
   throw new ClusterError(
     'E_IMAGE_BUILD',
-    `the base image ${name} has no Node: ${nodePlaces.join(' and ')} are not there`,
+    `the base image ${name} does not contain Node: ${nodePlaces.join(' and ')} do not exist`,
     { remedies: [`corral image build --base ${defaultBase} --pull`] },
   );
 }
@@ -64,7 +64,7 @@ export async function pullBase(
     throw buildError(`cannot pull ${name}: ${why}`, why, {
       cause: error,
       remedies: [
-        'sudo apt-get install mmdebstrap  # on Debian or Ubuntu: then no registry is needed',
+        'sudo apt-get install mmdebstrap  # on Debian or Ubuntu; builds then need no registry',
         loadElsewhere,
         'corral up --runtime process  # needs no images',
       ],

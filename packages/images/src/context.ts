@@ -51,7 +51,7 @@ export async function bundlePrograms(
   options.signal?.throwIfAborted();
   throw buildError(`bundling ${names.join(', ')} failed`, log.join('\n'), {
     details: { log },
-    remedies: ['npm ci && npm run build', 'read the lines above'],
+    remedies: ['npm ci && npm run build', 'read the output above'],
   });
 }
 

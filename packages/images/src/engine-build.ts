@@ -93,6 +93,6 @@ function failedBuild(target: string, error: unknown, log: readonly string[]): Cl
   return buildError(`building the ${target} image failed: ${why}`, said, {
     cause: error,
     details: { log },
-    remedies: ['read the lines above', 'corral image build --verbose  # shows all of them'],
+    remedies: ['read the output above', 'corral image build --verbose  # shows the full output'],
   });
 }

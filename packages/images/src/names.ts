@@ -41,4 +41,4 @@ export function repositoryOf(name: ImageTarget | typeof rootName): string {
 
 /** For a machine that cannot make images. */
 export const loadElsewhere =
-  'corral image load FILE.tar  # made elsewhere by: docker save -o FILE.tar corral/node:latest';
+  'corral image load FILE.tar  # create it on another machine with: docker save -o FILE.tar corral/node:latest';

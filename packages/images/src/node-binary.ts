@@ -20,7 +20,7 @@ export async function readNodeBinary(binary: string = process.execPath): Promise
       const isStatic = /not a dynamic executable|statically linked/.test(`${stdout}${stderr}`);
       if (error === null || isStatic) resolve(isStatic ? '' : stdout);
       else {
-        const why = `cannot learn what ${binary} is linked with: ${stderr.trim() || error.message}`;
+        const why = `cannot list the shared libraries of ${binary}: ${stderr.trim() || error.message}`;
         reject(new ClusterError('E_IMAGE_BUILD', why, { remedies: [...baseRemedies] }));
       }
     });
@@ -32,7 +32,7 @@ export async function readNodeBinary(binary: string = process.execPath): Promise
   };
 }
 
-const baseRemedies = ['corral image build --pull  # takes the Node of a registry'] as const;
+const baseRemedies = ['corral image build --pull  # uses a Node image from the registry'] as const;
 
 /** The paths in the output of ldd(1). Pure. Throws ClusterError E_IMAGE_BUILD. */
 export function librariesOf(output: string, binary: string): readonly string[] {
@@ -49,11 +49,10 @@ export function librariesOf(output: string, binary: string): readonly string[] {
   if (foreign.length === 0) return paths;
   throw new ClusterError(
     'E_IMAGE_BUILD',
-    `${binary} cannot go into an image: it needs ${foreign.join(', ')}, which a bare Debian does ` +
-      'not have',
+    `cannot copy ${binary} into an image: it needs ` + `${foreign.join(', ')}, which a minimal Debian does not have`,
     {
       details: { foreign },
-      remedies: ['use a Node of nodejs.org, whose libraries are few', ...baseRemedies],
+      remedies: ['use a Node build from nodejs.org, which needs few shared libraries', ...baseRemedies],
     },
   );
 }

@@ -42,7 +42,7 @@ export function requireRoom(folder: string, free: number | undefined, wanted: nu
   const [have, need] = [free, wanted].map((bytes) => Math.round(bytes / mebibyte));
   throw new ClusterError(
     'E_DISK_LOW',
-    `${have} MiB free where images are made (${folder}), ${need} MiB wanted`,
+    `only ${have} MiB free in the directory where images are built (${folder}), ${need} MiB required`,
     { remedies: [...remedies, `df -h ${folder}`] },
   );
 }

@@ -58,14 +58,14 @@ export function chooseMaker(
   if (debootstrap === undefined) {
     throw new ClusterError(
       'E_IMAGE_BUILD',
-      'a node image is made of Debian, and neither mmdebstrap nor debootstrap is on this machine',
+      'building the node image needs mmdebstrap or debootstrap to bootstrap Debian, and neither is installed',
       { remedies: ['sudo apt-get install mmdebstrap', pull, loadElsewhere] },
     );
   }
   if (uid !== 0) {
     throw new ClusterError(
       'E_IMAGE_BUILD',
-      'debootstrap needs root, and mmdebstrap, which does not, is not on this machine',
+      'debootstrap needs root, and mmdebstrap, which works without root, is not installed',
       { remedies: ['sudo apt-get install mmdebstrap', 'sudo corral image build', pull] },
     );
   }
@@ -202,7 +202,7 @@ async function importImage(
   body.on('error', () => undefined);
   const end = running.ended.then((ended) => {
     if (ended.code === 0) body.end();
-    else body.destroy(new Error('given up'));
+    else body.destroy(new Error('aborted'));
     return ended;
   });
   const [repo, tag] = rootReference(system).split(':');
@@ -210,7 +210,7 @@ async function importImage(
     await once(stdout, 'readable');
     if (stdout.readableLength === 0) {
       stdout.resume();
-      return new Error('nothing was made');
+      return new Error('the bootstrap produced no output');
     }
     stdout.pipe(body, { end: false });
     return sendImport(engine, body, { repo, tag }).then(
@@ -229,9 +229,9 @@ async function importImage(
   if (ended.code !== 0) throw madeNothing(ended, system, options);
   if (error === undefined) return;
   const why = engineMessage(error);
-  throw buildError(`the engine did not take over the system that was made: ${why}`, why, {
+  throw buildError(`Docker failed to import the Debian system: ${why}`, why, {
     cause: error,
-    remedies: ['docker info  # shows how the engine is', 'corral image build  # tries again'],
+    remedies: ['docker info  # shows the state of the Docker daemon', 'corral image build  # retries'],
   });
 }
 
@@ -255,11 +255,11 @@ function madeNothing(ended: ToolEnd, system: RootSystem, options: MakeOptions): 
     );
   const why = unreachable
     ? `the Debian mirror ${mirror} cannot be reached`
-    : `making a Debian system failed (exit code ${ended.code ?? 'none'})`;
-  return buildError(`no node image: ${why}`, text, {
+    : `bootstrapping Debian failed (exit code ${ended.code ?? 'none'})`;
+  return buildError(`cannot build the node image: ${why}`, text, {
     details: { log: ended.log },
     remedies: unreachable
       ? ['corral image build --mirror URL  # or set http_proxy', loadElsewhere]
-      : ['read the lines above', 'sudo corral image build  # where user namespaces are forbidden'],
+      : ['read the output above', 'sudo corral image build  # if user namespaces are disabled'],
   });
 }

@@ -26,7 +26,7 @@ WantedBy=multi-user.target
 `,
   // Units of the user's may need the store by the name that it had in etcd 0.4's time.
   'etcd.service': `[Unit]
-Description=etcd 0.4, whose part etcd2 plays
+Description=etcd 0.4 (provided by etcd2)
 Requires=etcd2.service
 After=etcd2.service
 
@@ -57,7 +57,7 @@ RestartSec=10s
 [Install]
 WantedBy=multi-user.target
 `,
-  'update-engine.service': standIn('Update Engine', '"corral upgrade" gives nodes another image'),
+  'update-engine.service': standIn('Update Engine', 'shim: use "corral upgrade" to update nodes'),
   // A flanneld in /opt/bin is its user's, and goes before ours.
   'flanneld.service': `[Unit]
 Description=Network fabric for containers
@@ -71,7 +71,7 @@ Environment=FLANNELD_SUBNET_FILE=/run/flannel/subnet.env
 Environment=FLANNEL_OPTS=--ip-masq=true
 EnvironmentFile=-/run/flannel/options.env
 ExecStart=/usr/bin/env flanneld $FLANNEL_OPTS
-# Without a configuration of the network there is no subnet yet, and others go on.
+# Without a network configuration there is no subnet yet; dependent units start anyway.
 Environment=FLANNELD_CONFIG_PATIENCE=3
 ExecStartPost=-/usr/bin/mk-docker-opts -f \${FLANNELD_SUBNET_FILE} -d /run/flannel_docker_opts.env -i
 TimeoutStartSec=20s
@@ -81,16 +81,16 @@ RestartSec=5s
 [Install]
 WantedBy=multi-user.target
 `,
-  'ntpd.service': standIn('Network Time Service', 'the machine below keeps the clock'),
+  'ntpd.service': standIn('Network Time Service', 'shim: the host manages the clock'),
   'systemd-timesyncd.service': standIn(
     'Network Time Synchronization',
-    'the machine below keeps the clock',
+    'shim: the host manages the clock',
   ),
-  'systemd-resolved.service': standIn('Network Name Resolution', '/etc/resolv.conf says who does'),
-  'rpcbind.service': standIn('RPC Bind', 'the machine below mounts network file systems'),
+  'systemd-resolved.service': standIn('Network Name Resolution', 'shim: /etc/resolv.conf lists the name servers'),
+  'rpcbind.service': standIn('RPC Bind', 'shim: mount network file systems on the host'),
   'rpc-statd.service': standIn(
     'NFS status monitor for NFSv2/3 locking',
-    'the machine below mounts network file systems',
+    'shim: mount network file systems on the host',
   ),
 };
 

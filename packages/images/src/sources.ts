@@ -29,7 +29,7 @@ export function installationFolder(from: string = import.meta.dirname): string {
     if (folder === dirname(folder)) {
       throw new ClusterError(
         'E_IMAGE_BUILD',
-        `no docker/Dockerfile above ${from}: this installation cannot build images`,
+        'this installation cannot build images: docker/Dockerfile was ' + `not found in ${from} or its parent directories`,
         { remedies: ['install Corral again', 'corral image load FILE.tar'] },
       );
     }
@@ -140,7 +140,7 @@ function compiledFiles(folder: string, path: string): string[] {
     entries = readdirSync(join(folder, path), { withFileTypes: true });
   } catch (error) {
     if (systemErrorCode(error) !== 'ENOENT') throw error;
-    const message = `Corral is not compiled: no ${join(folder, path)}`;
+    const message = `Corral is not compiled: ${join(folder, path)} does not exist`;
     throw new ClusterError('E_IMAGE_BUILD', message, { remedies: ['npm run build'] });
   }
   return entries
@@ -172,7 +172,7 @@ function clusterEntry(folder: string): SourceFile {
     ? 'dist/container.js'
     : 'packages/dashboard/dist/container-main.js';
   // The program itself takes seconds to load.
-  const told = 'Booting a cluster of three members, in some seconds';
+  const told = 'Booting a three-member cluster; this takes a few seconds';
   const text = `#!/usr/bin/node\nconsole.log('${told}');\nimport('/opt/corral/${main}');\n`;
   return { path: 'entries/corral-cluster', bytes: Buffer.from(text), mode: 0o755 };
 }

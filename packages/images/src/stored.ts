@@ -121,9 +121,9 @@ export async function removeImages(
   const names = 'all' in which ? undefined : which.names;
   for (const name of names ?? []) {
     if (images.some((image) => isNamed(image, name))) continue;
-    throw new ClusterError('E_IMAGE_MISSING', `no image of Corral is called ${name}`, {
+    throw new ClusterError('E_IMAGE_MISSING', `no Corral image is named ${name}`, {
       details: { known: images.flatMap(({ references }) => references) },
-      remedies: ['corral image ls  # shows what is there'],
+      remedies: ['corral image ls  # lists the images'],
     });
   }
   const chosen = images.filter(
@@ -156,7 +156,7 @@ export async function loadImage(
   } catch (error) {
     throw notLoaded(engineMessage(error), error);
   }
-  if (references.length === 0) throw notLoaded('it holds no image with a name', undefined);
+  if (references.length === 0) throw notLoaded('it contains no tagged image', undefined);
   const loaded: LoadedImage[] = [];
   for (const reference of references) {
     loaded.push({ reference, current: await isCurrent(engine, reference) });
@@ -176,9 +176,9 @@ async function isCurrent(engine: Engine, reference: string): Promise<boolean> {
 }
 
 function notLoaded(why: string, cause: unknown): ClusterError {
-  return new ClusterError('E_FAILED', `the archive gives no image: ${why}`, {
+  return new ClusterError('E_FAILED', `cannot load an image from the archive: ${why}`, {
     cause,
-    remedies: ['docker save -o FILE.tar corral/node:latest  # makes such an archive'],
+    remedies: ['docker save -o FILE.tar corral/node:latest  # creates a suitable archive'],
   });
 }
 
@@ -208,11 +208,11 @@ async function removeTag(engine: Engine, reference: string): Promise<void> {
   } catch (error) {
     if (statusOf(error) === 404) return;
     if (statusOf(error) !== 409) throw error;
-    throw new ClusterError('E_FAILED', `${reference} stays: ${engineMessage(error)}`, {
+    throw new ClusterError('E_FAILED', `cannot remove ${reference}: ${engineMessage(error)}`, {
       cause: error,
       remedies: [
         'corral ls  # shows the clusters',
-        'corral down NAME  # removes the one that uses it',
+        'corral down NAME  # removes the cluster that uses the image',
       ],
     });
   }

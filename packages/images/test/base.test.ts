@@ -36,7 +36,7 @@ describe('a base image', () => {
     const error = await clusterErrorOf(() => readBase(fake.engine, 'mine:1'));
 
     expect(error.code).toBe('E_IMAGE_BUILD');
-    expect(error.message).toContain('mine:1 has no Node');
+    expect(error.message).toContain('mine:1 does not contain Node');
     expect(fake.words.at(-1)).toBe('DELETE /containers/c1');
   });
 

@@ -36,7 +36,7 @@ describe('what the Node binary is linked with', () => {
 
     expect(error.code).toBe('E_IMAGE_BUILD');
     expect(error.exitCode).toBe(5);
-    expect(error.message).toContain('/usr/bin/node cannot go into an image');
+    expect(error.message).toContain('cannot copy /usr/bin/node into an image');
     expect(error.details['foreign']).toEqual(['libuv.so.1', 'libicui18n.so.72']);
     expect(error.remedies.join('\n')).toContain('corral image build --pull');
   });

@@ -12,7 +12,7 @@ describe('room for an image', () => {
 
     expect(error).toMatchObject({ code: 'E_DISK_LOW', exitCode: 5 });
     expect(error.message).toBe(
-      '411 MiB free where images are made (/var/lib/docker), 1100 MiB wanted',
+      'only 411 MiB free in the directory where images are built (/var/lib/docker), 1100 MiB required',
     );
     expect(error.remedies[0]).toBe('corral image rm --all');
   });

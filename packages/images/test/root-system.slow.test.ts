@@ -63,7 +63,7 @@ describe('which tool makes a Debian', () => {
 
     const error = await clusterErrorOf(() => chooseMaker({ PATH: nothing.folder }, 0, []));
 
-    expect(error.message).toContain('neither mmdebstrap nor debootstrap is on this machine');
+    expect(error.message).toContain('mmdebstrap or debootstrap to bootstrap Debian, and neither is installed');
     expect(error.remedies).toEqual([
       'sudo apt-get install mmdebstrap',
       'corral image build --pull  # needs a registry',
@@ -141,7 +141,7 @@ describe('making a system', () => {
 
     const error = await failureOf(fake, tool);
 
-    expect(error.message).toContain('the engine did not take over the system that was made');
+    expect(error.message).toContain('Docker failed to import the Debian system');
   });
 
   it('runs programs with the PATH of a system, whatever the user has in front', async () => {
@@ -176,7 +176,7 @@ describe('making a system', () => {
     const error = await failureOf(fake, tool);
 
     expect(error.code).toBe('E_IMAGE_BUILD');
-    expect(error.message).toBe('no node image: making a Debian system failed (exit code 25)');
+    expect(error.message).toBe('cannot build the node image: bootstrapping Debian failed (exit code 25)');
     expect(error.details['log']).toEqual(['E: no such package: curl']);
     expect(fake.asked.filter(({ complete }) => complete)).toEqual([]);
   });
@@ -223,7 +223,7 @@ describe('making a system', () => {
     const error = await failureOf(fake, tool);
 
     expect(error.code).toBe('E_DISK_LOW');
-    expect(error.message).toContain('did not take over the system that was made: no space left');
+    expect(error.message).toContain('failed to import the Debian system: no space left');
   });
 
   it('on a full disk is E_DISK_LOW, with what to remove', async () => {

@@ -108,7 +108,7 @@ describe('the content that names an image', () => {
     const error = await clusterErrorOf(() => contentHash('etcd2', installation.folder));
 
     expect(error.code).toBe('E_IMAGE_BUILD');
-    expect(error.message).toMatch(/not compiled: no .*packages\/store\/dist/);
+    expect(error.message).toMatch(/not compiled: .*packages\/store\/dist does not exist/);
     expect(error.remedies).toEqual(['npm run build']);
   });
 });

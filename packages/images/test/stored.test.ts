@@ -88,8 +88,8 @@ describe('removing images', () => {
     const error = await clusterErrorOf(() => removeImages(fake.engine, { names: ['old', 'mine'] }));
 
     expect(error).toMatchObject({ code: 'E_IMAGE_MISSING', exitCode: 5 });
-    expect(error.message).toBe('no image of Corral is called mine');
-    expect(error.remedies).toEqual(['corral image ls  # shows what is there']);
+    expect(error.message).toBe('no Corral image is named mine');
+    expect(error.remedies).toEqual(['corral image ls  # lists the images']);
     expect(fake.words).toEqual(['GET /images/json']);
   });
 
@@ -103,7 +103,7 @@ describe('removing images', () => {
     const error = await clusterErrorOf(() => removeImages(fake.engine, { names: ['etcd2'] }));
 
     expect(error.code).toBe('E_FAILED');
-    expect(error.message).toBe(`corral/etcd2:latest stays: ${message}`);
+    expect(error.message).toBe(`cannot remove corral/etcd2:latest: ${message}`);
     expect(error.remedies[1]).toContain('corral down');
   });
 });
@@ -166,14 +166,14 @@ describe('loading an archive', () => {
 
   it.each([
     ['is no archive', [{ error: 'unexpected EOF' }], 'unexpected EOF'],
-    ['has no image with a name', [{ stream: 'Loaded image ID: sha256:1\n' }], 'holds no image'],
+    ['has no image with a name', [{ stream: 'Loaded image ID: sha256:1\n' }], 'contains no tagged image'],
   ])('that %s is an error with the way to make one', async (_what, lines, why) => {
     await using fake = await FakeEngine.start({ 'POST /images/load': { lines } });
 
     const error = await clusterErrorOf(() => loadImage(fake.engine, Readable.from(['x'])));
 
     expect(error.code).toBe('E_FAILED');
-    expect(error.message).toMatch(new RegExp(`^the archive gives no image: .*${why}`));
+    expect(error.message).toMatch(new RegExp(`^cannot load an image from the archive: .*${why}`));
     expect(error.remedies[0]).toContain('docker save');
   });
 });

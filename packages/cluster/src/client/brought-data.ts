@@ -16,12 +16,12 @@ import { describeData, initialDataName, withInitialData } from '../model/plan/in
 /** By the reason; the message itself says what was found where. */
 const remedies: Readonly<Record<EtcdDataErrorCode, readonly Remedy[]>> = {
   E_ETCD_MISSING: [
-    'name a snapshot (etcdctl snapshot save FILE), or the folder that etcd has as --data-dir',
+    "use a snapshot (etcdctl snapshot save FILE), or etcd's --data-dir directory",
   ],
-  E_ETCD_ACCESS: ['make a copy that this user can read, and name that'],
-  E_ETCD_DAMAGED: ['use the folder of another member, or a snapshot: etcdctl snapshot save FILE'],
+  E_ETCD_ACCESS: ['make a copy that your user can read, and use the copy'],
+  E_ETCD_DAMAGED: ['use the data directory of another member, or a snapshot: etcdctl snapshot save FILE'],
   E_ETCD_VERSION: ['use a snapshot: etcdctl snapshot save FILE'],
-  E_ETCD_RUNNING: ['use a snapshot, which a running etcd gives: etcdctl snapshot save FILE'],
+  E_ETCD_RUNNING: ['use a snapshot of the running etcd: etcdctl snapshot save FILE'],
   E_ETCD_MEMBERS: [],
   E_ETCD_CHANGED: [],
   E_ETCD_PLACE: [],
@@ -61,7 +61,7 @@ export class Brought {
     const kept = isLost ? facts : data.facts;
     onProgress({ kind: 'step', name: 'data', state: 'done', ms, text: describeData(kept) });
     if (isLost) {
-      const text = `--from: what the v2 API has (keys: ${v2.keys}) is left out: a real etcd begins with v3`;
+      const text = `--from: skipping the v2 API data (keys: ${v2.keys}), because ` + 'a real etcd can only be started from v3 data';
       onProgress({ kind: 'warning', text });
     }
     return new Brought(resolve(from), { ...data, facts: kept });
@@ -120,7 +120,7 @@ export function requireFirstMembers(plan: ClusterPlan): void {
   if (isFirst && central.length === size) return;
   throw new ClusterError(
     'E_CONFIG',
-    `"${name}" cannot begin anew with its data: other members have come or gone since its boot`,
+    `cannot reset "${name}" to its initial data: members were added or removed after it booted`,
     { remedies: [upCommand(specOf(plan), '--recreate')] },
   );
 }
@@ -132,8 +132,8 @@ function dataFolderOf(node: NodePlan): string {
 function requireOneFolder({ nodes }: ClusterPlan): void {
   const other = nodes.find((node) => storeVariables(node)?.has('ETCD_WAL_DIR'));
   if (other === undefined) return;
-  const text = `--from: the etcd of ${other.name} has its log in a folder of its own (wal-dir)`;
-  throw new ClusterError('E_CONFIG', text, { remedies: ['leave wal-dir out'] });
+  const text = `--from is not supported with wal-dir: etcd on ${other.name} ` + 'keeps its write-ahead log in a separate directory';
+  throw new ClusterError('E_CONFIG', text, { remedies: ['remove the wal-dir setting'] });
 }
 
 function below(folder: string): readonly string[] {

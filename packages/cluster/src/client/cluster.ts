@@ -419,7 +419,7 @@ export class Cluster extends FaultShorthands {
       return await this.#keeper.call('addNode', { role, user }, { signal });
     } catch (error) {
       if (signal?.aborted === true) {
-        await undone('the node to be taken back', () =>
+        await undone('the new node to be removed', () =>
           Promise.resolve(this.plan.nodes.length <= before),
         );
       }

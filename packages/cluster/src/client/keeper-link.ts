@@ -71,7 +71,7 @@ export class KeeperLink {
 
   /** Resolves when it has ended. */
   gone(): Promise<void> {
-    return undone('the keeper to end', async () => !(await this.isThere()));
+    return undone('the cluster daemon to exit', async () => !(await this.isThere()));
   }
 
   /** Resolves when the cluster is up. Aborted, it rejects when all is undone; `keep` keeps what is on disk. */
@@ -114,7 +114,7 @@ export async function notEnding(home: string, name: string): Promise<void> {
   const state = new ClusterState(home, name);
   if (!(await hasKeeper(state))) return;
   if (await isEnding(state))
-    await undone('the keeper to end', async () => !(await hasKeeper(state)));
+    await undone('the cluster daemon to exit', async () => !(await hasKeeper(state)));
 }
 
 /**
@@ -125,7 +125,7 @@ export async function formerKeeperGone(state: ClusterState): Promise<void> {
   const isGone = async (): Promise<true | undefined> =>
     (await hasKeeper(state)) ? undefined : true;
   const limits = { timeoutMs: 5_000, intervalMs: 20 };
-  await poll(isGone, { clock: systemClock, what: 'the former keeper to leave', ...limits }).catch(
+  await poll(isGone, { clock: systemClock, what: 'the previous cluster daemon to exit', ...limits }).catch(
     () => {
       throw otherProgram(state);
     },

@@ -114,7 +114,7 @@ async function findSystem(
   if (to !== undefined && from !== undefined) {
     throw new ClusterError(
       'E_USAGE',
-      'an image and a working tree: nodes can boot with one of them',
+      'cannot upgrade to both an image and a working tree: choose one',
     );
   }
   if (from !== undefined) return buildSystem(state, from, onProgress, signal);
@@ -127,8 +127,8 @@ async function findSystem(
     };
   }
   if (to === undefined) return { code: null, folder: undefined };
-  const message = `the nodes of "${state.name}" are processes, which have no image`;
-  throw new ClusterError('E_USAGE', `${message}: leave out --to, or use --from DIR`);
+  const message = `"${state.name}" has process nodes, which do not use an image`;
+  throw new ClusterError('E_USAGE', `${message}: omit --to, or use --from DIR`);
 }
 
 /** All programs of ours that run on nodes, in a folder that is the cluster's. */

@@ -59,8 +59,8 @@ export class Witnessed {
   /** Throws ClusterError E_CONFIG where no program can have the addresses yet. */
   async failNext(request: string, kind: FailureKind, count = 1): Promise<ComingRequest> {
     if (this.#witness === undefined) {
-      throw new ClusterError('E_CONFIG', 'no request can fail: none comes through a witness', {
-        remedies: ['give your program the addresses of cluster.witnessed()'],
+      throw new ClusterError('E_CONFIG', 'cannot inject a request fault: the fault-injection proxy has not been started', {
+        remedies: ['use the URLs from cluster.witnessed() in your application'],
       });
     }
     const { came } = (await this.#witness).failNext(request, kind, count);
@@ -89,10 +89,10 @@ function asHit(
   timeoutMs: number,
 ): { readonly request: string; readonly answer: string | null } {
   if (seen === undefined) {
-    const message = `no such request came within ${timeoutMs / 1_000} s: ${what}`;
+    const message = `no matching request arrived within ${timeoutMs / 1_000} s: ${what}`;
     throw new ClusterError('E_TIMEOUT', message);
   }
   const { text: request, answer, failure, problem } = seen;
   if (failure !== undefined) return { request, answer: answer ?? null };
-  throw new ClusterError('E_FAILED', `${request} came, and did not fail as ${what}: ${problem}`);
+  throw new ClusterError('E_FAILED', `${request} arrived, but the fault ${what} could not be injected: ${problem}`);
 }

@@ -108,8 +108,8 @@ export async function hasKeeper(state: ClusterState): Promise<boolean> {
 export function unknownCall(name: string): ClusterError {
   return new ClusterError(
     'E_FAILED',
-    `the keeper of this cluster cannot ${name}: another version of Corral has started it`,
-    { remedies: ['corral stop && corral start  # starts a keeper of this version'] },
+    `the cluster daemon does not support "${name}": it was started by a different version of Corral`,
+    { remedies: ['corral stop && corral start  # restarts the daemon with this version'] },
   );
 }
 
@@ -118,22 +118,22 @@ export function otherProgram(state: ClusterState): ClusterError {
   const address = state.socketPath().replace('\0', '@');
   return new ClusterError(
     'E_FAILED',
-    `another program listens where the keeper of "${state.name}" does: it does not know the cluster's secret, and was told nothing`,
+    `another process is listening on the socket of the cluster daemon of "${state.name}": ` + "it does not know the cluster's secret, so no command was sent to it",
     {
       details: { address },
       remedies: [
-        `ask an administrator to end it: sudo ss -lxp names the program at ${address.slice(0, 20)}`,
-        'use another CORRAL_HOME meanwhile',
+        `ask an administrator to stop it: sudo ss -lxp shows the process at ${address.slice(0, 20)}`,
+        'use another CORRAL_HOME until then',
       ],
     },
   );
 }
 
 function keeperGone(state: ClusterState): ClusterError {
-  return new ClusterError('E_KEEPER_GONE', `no keeper runs for the cluster in ${state.folder}`, {
+  return new ClusterError('E_KEEPER_GONE', `the cluster daemon is not running for the cluster in ${state.folder}`, {
     details: { log: state.lastKeeperLines(3) },
     remedies: [
-      `corral start ${state.name}  # brings the same cluster back`,
+      `corral start ${state.name}  # restarts the cluster`,
       `corral down ${state.name}  # removes it`,
     ],
   });

@@ -189,10 +189,10 @@ const answers: Answers = {
   },
   dev({ component, text, nodes, bootLater }, context) {
     const request = { component: findComponent(component), text, names: nodes, bootLater };
-    return controller.dev(request, tellingRollout(`other code of ${component}`, context));
+    return controller.dev(request, tellingRollout(`new code for ${component}`, context));
   },
   upgrade: (request, context) =>
-    controller.upgrade(request, tellingRollout('another system', context)),
+    controller.upgrade(request, tellingRollout('a system upgrade', context)),
   upgradePlan: ({ system }, context) => controller.planUpgrade(system, context),
   upgradeProgress: () => controller.upgrades.underWay,
   async idle() {
@@ -226,8 +226,8 @@ async function handle({ method, params }: Call, context: CallContext): Promise<u
   const call = callOf(method);
   if (call !== 'undoing') {
     if (ending !== undefined && !['status', 'faults', 'shutdown'].includes(call)) {
-      throw new ClusterError('E_KEEPER_GONE', 'the cluster is being stopped just now', {
-        remedies: [`corral start ${state.name}  # brings it back`],
+      throw new ClusterError('E_KEEPER_GONE', 'the cluster is shutting down', {
+        remedies: [`corral start ${state.name}  # starts it again`],
       });
     }
     await adopted;
@@ -241,7 +241,7 @@ async function openPage(): Promise<void> {
   const command = [process.execPath, findInstallation().page, home, state.name] as const;
   const options = { folder, command, environment: process.env, logger };
   await listenForPage(options).catch((error: unknown) => {
-    logger.error('the page cannot be served', { error: errorMessage(error) });
+    logger.error('cannot serve the dashboard', { error: errorMessage(error) });
   });
 }
 

@@ -51,7 +51,7 @@ export async function listenForPage(options: PageListenerOptions): Promise<() =>
       for (const socket of started.onTheWay) socket.destroy();
     };
     child.on('error', (error) => {
-      logger.error('the page cannot be served', { error: error.message });
+      logger.error('cannot serve the dashboard', { error: error.message });
       over();
     });
     child.on('exit', over);

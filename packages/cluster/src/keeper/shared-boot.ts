@@ -28,7 +28,7 @@ export class SharedBoot {
     }
     context.emit(joinedEvent);
     return this.#running.catch((error: unknown) => {
-      const message = 'another command booted this cluster, and did not get it up';
+      const message = 'another command was booting this cluster, and that boot failed';
       throw error instanceof ClusterError
         ? error
         : new ClusterError('E_FAILED', message, { cause: error });

@@ -26,7 +26,7 @@ export async function startKeeper(state: ClusterState, mode: KeeperMode): Promis
   let early: string | undefined;
   child.once('exit', (code) => {
     const end = state.lastKeeperLines(3).join('\n');
-    early = `the keeper ended with ${code ?? 'a signal'}: ${end}`;
+    early = `the cluster daemon exited with ${code ?? 'a signal'}: ${end}`;
   });
   await poll(
     async () => {
@@ -37,7 +37,7 @@ export async function startKeeper(state: ClusterState, mode: KeeperMode): Promis
     },
     {
       clock: systemClock,
-      what: 'the keeper to start',
+      what: 'the cluster daemon to start',
       timeoutMs: bootLimitMs,
       intervalMs: 5,
       intervalMaxMs: 20,

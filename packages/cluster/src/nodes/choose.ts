@@ -24,27 +24,27 @@ export async function chooseRuntime(environment: Environment): Promise<ChosenRun
   const { engine, error } = await findEngine(environment);
   if (engine === undefined) {
     const why = {
-      E_DOCKER_PERMISSION: 'the Docker socket may not be used',
-      E_DOCKER_OLD: 'the Docker engine is too old',
+      E_DOCKER_PERMISSION: 'no permission to use the Docker socket',
+      E_DOCKER_OLD: 'the Docker daemon is too old',
     }[error.code as string];
     return {
       runtime: 'process',
-      why: `${why ?? 'no Docker engine answers'}; --runtime docker says more`,
+      why: `${why ?? 'cannot connect to a Docker daemon'}; use --runtime docker for details`,
     };
   }
   if (!engine.isLocal) {
-    return { runtime: 'process', why: `the Docker engine ${engine.address} is on another machine` };
+    return { runtime: 'process', why: `the Docker daemon at ${engine.address} is on another machine` };
   }
   const { findNodeImage } = await import('@corral/images');
   const image = await findNodeImage(engine);
   if (image === undefined) {
-    const why = 'containers need their image: corral image build node' satisfies Hint;
+    const why = 'container nodes need the node image: corral image build node' satisfies Hint;
     return { runtime: 'process', why };
   }
   const { CgroupDriver: driver } = await readInfo(engine);
   return driver === 'none'
-    ? { runtime: 'process', why: 'the Docker engine has no control groups' }
-    : { runtime: 'docker', why: `${image} is there; --runtime process is the other one` };
+    ? { runtime: 'process', why: 'the Docker daemon has no cgroup support' }
+    : { runtime: 'docker', why: `found ${image}; use --runtime process for process nodes` };
 }
 
 /** `environment` says which engine a new cluster is made on; one that is there knows its own. */

@@ -16,12 +16,12 @@ const spec: ClusterSpec = {
 };
 
 it.each([
-  ['without a store', 'fleet: {}', /^c\.yaml sets nothing below coreos\.etcd2/],
-  ['of a proxy', 'etcd2: {proxy: on}', /^c\.yaml:3 makes a proxy of etcd2/],
+  ['without a store', 'fleet: {}', /^c\.yaml has no settings under coreos\.etcd2/],
+  ['of a proxy', 'etcd2: {proxy: on}', /^c\.yaml:3 configures etcd2 as a proxy/],
   [
     'with an address of another machine',
     'etcd2: {listen-client-urls: "http://192.0.2.1:2379"}',
-    /^192\.0\.2\.1 is no address of this machine/,
+    /^192\.0\.2\.1 is not an address of this machine/,
   ],
 ])('a central file %s', async (_, section, message) => {
   const home = temporaryFolder();

@@ -77,7 +77,7 @@ describe('in a working tree', () => {
     );
     await expect(judgedCode(status([{ name: 'n1', code }]), installation)).rejects.toMatchObject({
       code: 'E_INSTALLATION',
-      message: `n1 runs other code than the sources: ${why}`,
+      message: `n1 runs code that differs from the sources: ${why}`,
       remedies: ['corral dev kv-raft -n one'],
     });
   });
@@ -89,7 +89,7 @@ describe('in a working tree', () => {
 
     expect(await judge('0123456789ab')).toBe('etcd2 0123456789ab');
     await expect(judge('ba9876543210')).rejects.toMatchObject({
-      message: 'n1 runs other code than the sources',
+      message: 'n1 runs code that differs from the sources',
     });
     write('packages/raft/src/main.ts', '//', 1_002);
     await expect(judge('0123456789ab')).rejects.toThrow('has changed since the last build');
@@ -108,7 +108,7 @@ describe('in a working tree', () => {
       installation,
     );
 
-    await expect(judged).rejects.toMatchObject({ message: 'n2 runs other code than the sources' });
+    await expect(judged).rejects.toMatchObject({ message: 'n2 runs code that differs from the sources' });
   });
 });
 

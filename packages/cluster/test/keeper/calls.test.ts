@@ -41,6 +41,6 @@ describe('a call to the keeper', () => {
   });
 
   it('that another version knows names the cure', () => {
-    expect(() => callOf('toString')).toThrow('another version of Corral has started it');
+    expect(() => callOf('toString')).toThrow('it was started by a different version of Corral');
   });
 });

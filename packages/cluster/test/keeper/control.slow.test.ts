@@ -66,7 +66,7 @@ describe('the control socket', () => {
     );
 
     await expect(callKeeper(state, 'watch')).rejects.toMatchObject({
-      message: expect.stringContaining('another version of Corral has started it') as string,
+      message: expect.stringContaining('it was started by a different version of Corral') as string,
       remedies: [expect.stringContaining('corral stop && corral start') as string],
     });
   });
@@ -203,9 +203,9 @@ describe('the control socket', () => {
 
     expect(await hasKeeper(state)).toBe(false);
     expect(error).toMatchObject({ code: 'E_KEEPER_GONE' });
-    expect((error as ClusterError).message).toContain('no keeper runs for the cluster in');
+    expect((error as ClusterError).message).toContain('the cluster daemon is not running for the cluster in');
     expect((error as ClusterError).remedies).toEqual([
-      'corral start demo  # brings the same cluster back',
+      'corral start demo  # restarts the cluster',
       'corral down demo  # removes it',
     ]);
   });
@@ -240,7 +240,7 @@ describe('another program that listens where the keeper does', () => {
 
     await expect(callKeeper(state, 'status')).rejects.toMatchObject({
       code: 'E_FAILED',
-      message: expect.stringContaining('was told nothing') as string,
+      message: expect.stringContaining('no command was sent to it') as string,
     });
 
     expect(heard).toHaveLength(1);
@@ -284,5 +284,5 @@ it('a keeper of a released version is known by its process, and asked as ever', 
   keeper.kill();
   await once(keeper, 'exit');
   await start(`${state.folder}/.`);
-  await expect(callKeeper(state, 'status')).rejects.toThrow('was told nothing');
+  await expect(callKeeper(state, 'status')).rejects.toThrow('no command was sent to it');
 });

@@ -35,7 +35,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 type Attempt = EnginePlace & { readonly error: Error };
 
 /** A remedy for whoever has none. */
-export const withoutEngine = 'corral up --runtime process  # needs no engine';
+export const withoutEngine = 'corral up --runtime process  # does not need Docker';
 
 /** The first API with private cgroup namespaces (engine 20.10). */
 const apiMin = '1.41';
@@ -124,9 +124,8 @@ function checkAge(address: string, { version, apiVersion }: Versions): void {
   if (compareVersions(apiVersion, apiMin) < 0) {
     throw new ClusterError(
       'E_DOCKER_OLD',
-      `the Docker engine at ${address} is ${version} (API ${apiVersion}): 20.10 (API ${apiMin}) ` +
-        'is needed, for private cgroup namespaces',
-      { remedies: ['upgrade the engine', withoutEngine] },
+      `the Docker daemon at ${address} is version ${version} (API ${apiVersion}), but Corral ` + `needs 20.10 (API ${apiMin}) or later for private cgroup namespaces`,
+      { remedies: ['upgrade Docker', withoutEngine] },
     );
   }
 }
@@ -136,16 +135,16 @@ function checkChosen(chosen: string, versions: Versions, oldest = apiMin): void 
   const { version, apiVersion, isPodman } = versions;
   const refuse = (why: string): never => {
     throw new ClusterError('E_DOCKER_OLD', `DOCKER_API_VERSION=${chosen}: ${why}`, {
-      remedies: [`set DOCKER_API_VERSION=${apiVersion}, which this engine has`, withoutEngine],
+      remedies: [`set DOCKER_API_VERSION=${apiVersion}, which this daemon supports`, withoutEngine],
     });
   };
-  if (!/^\d+(\.\d+)+$/.test(chosen)) refuse(`that is no version such as ${apiVersion}`);
+  if (!/^\d+(\.\d+)+$/.test(chosen)) refuse(`not a valid API version (example: ${apiVersion})`);
   if (compareVersions(oldest, apiMin) > 0 && compareVersions(chosen, oldest) < 0)
-    refuse(`the Docker engine ${version} takes ${oldest} or later`);
+    refuse(`Docker ${version} supports ${oldest} or later`);
   if (compareVersions(chosen, apiMin) < 0) refuse(`Corral needs ${apiMin} or later`);
   // Podman is not known to refuse a later one.
   if (!isPodman && compareVersions(chosen, apiVersion) > 0)
-    refuse(`the Docker engine ${version} takes ${apiVersion} at most`);
+    refuse(`Docker ${version} supports ${apiVersion} at most`);
 }
 
 /** A socket, or a loopback address. */
@@ -187,19 +186,19 @@ function noEngine(attempts: readonly Attempt[], environment: Environment): Clust
     const user = environment['USER'] ?? String(ownUserId());
     return new ClusterError(
       'E_DOCKER_PERMISSION',
-      `${path} exists (${describeOwner(path)}) and ${user} may not use it (EACCES)`,
+      `${path} exists (${describeOwner(path)}), but ${user} has no permission to use it (EACCES)`,
       {
         details: { tried },
         remedies: [
           `sudo usermod -aG docker ${shellWord(user)}  # then log in again`,
-          'use a rootless Docker',
+          'use rootless Docker',
           withoutEngine,
         ],
       },
     );
   }
   const isContext = attempts.some(({ rule }) => rule.startsWith('context '));
-  return new ClusterError('E_NO_DOCKER', `no Docker engine answers. Tried: ${tried}`, {
+  return new ClusterError('E_NO_DOCKER', `cannot connect to a Docker daemon. Tried: ${tried}`, {
     details: { tried },
     remedies: [
       'start Docker',
@@ -212,9 +211,9 @@ function noEngine(attempts: readonly Attempt[], environment: Environment): Clust
 function reasonOf({ address, settings = {}, error }: Attempt): string {
   const code = systemErrorCode(error) ?? errorMessage(error);
   if (code !== 'ECONNRESET') return code;
-  const late = `no answer within ${answerMs / 1000} s`;
+  const late = `no response within ${answerMs / 1000} s`;
   const isPlain = !address.startsWith('unix:') && settings['DOCKER_CERT_PATH'] === undefined;
-  return isPlain ? `${late}; does it need TLS, as with DOCKER_TLS_VERIFY=1?` : late;
+  return isPlain ? `${late}; if the daemon requires TLS, set DOCKER_TLS_VERIFY=1` : late;
 }
 
 function describeOwner(path: string): string {

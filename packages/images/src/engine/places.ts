@@ -20,7 +20,7 @@ export type EnginePlace = {
 export type EngineSettings = Readonly<Record<string, string>>;
 
 const knownAddress = /^(unix:\/\/\/|tcp:\/\/[^/]|http:\/\/[^/])/;
-const knownForms = 'only unix:// and tcp:// are known';
+const knownForms = 'only unix:// and tcp:// are supported';
 
 /** Throws ClusterError E_NO_DOCKER where what was chosen cannot be used. */
 export function placesToTry(
@@ -77,13 +77,13 @@ function chosenContext(environment: Environment, home: string): EnginePlace | un
   const refuse = (why: string): never => {
     throw new ClusterError('E_NO_DOCKER', `the Docker context "${name}" (${by}) ${why}`, {
       details: { context: name },
-      remedies: ['choose another one: docker context use default', 'use --runtime process'],
+      remedies: ['choose another context: docker context use default', 'use --runtime process'],
     });
   };
   const id = createHash('sha256').update(name).digest('hex');
   const file = join(folder, 'contexts', 'meta', id, 'meta.json');
   const { Host: address = '', SkipTLSVerify: isUnverified = false } = readEndpoint(file, refuse);
-  if (!knownAddress.test(address)) refuse(`leads to ${address || 'no address'}: ${knownForms}`);
+  if (!knownAddress.test(address)) refuse(`points to ${address || 'no address'}: ${knownForms}`);
   const certificates = join(folder, 'contexts', 'tls', id, 'docker');
   const tls = existsSync(certificates) && {
     [isUnverified ? 'DOCKER_TLS' : 'DOCKER_TLS_VERIFY']: '1',

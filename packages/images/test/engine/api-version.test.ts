@@ -31,18 +31,18 @@ async function engineOf(
 }
 
 it.each([
-  ['1.41', 'the Docker engine 29.0.0 takes 1.44 or later'],
-  ['1.43', 'the Docker engine 29.0.0 takes 1.44 or later'],
-  ['1.24', 'the Docker engine 29.0.0 takes 1.44 or later'],
-  ['1.53', 'the Docker engine 29.0.0 takes 1.52 at most'],
-  ['latest', 'that is no version such as 1.52'],
+  ['1.41', 'Docker 29.0.0 supports 1.44 or later'],
+  ['1.43', 'Docker 29.0.0 supports 1.44 or later'],
+  ['1.24', 'Docker 29.0.0 supports 1.44 or later'],
+  ['1.53', 'Docker 29.0.0 supports 1.52 at most'],
+  ['latest', 'not a valid API version (example: 1.52)'],
 ])('%s is refused with one that would do', async (chosen, why) => {
   const environment = { DOCKER_HOST: await engineOf(docker29), DOCKER_API_VERSION: chosen };
 
   await expect(connectEngine(environment)).rejects.toMatchObject({
     code: 'E_DOCKER_OLD',
     message: `DOCKER_API_VERSION=${chosen}: ${why}`,
-    remedies: ['set DOCKER_API_VERSION=1.52, which this engine has', expect.any(String)],
+    remedies: ['set DOCKER_API_VERSION=1.52, which this daemon supports', expect.any(String)],
   });
 });
 

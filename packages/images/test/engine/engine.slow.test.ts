@@ -123,7 +123,7 @@ describe('places', () => {
     [
       'far',
       'ssh://h',
-      'the Docker context "far" (DOCKER_CONTEXT) leads to ssh://h: only unix:// and tcp:// are known',
+      'the Docker context "far" (DOCKER_CONTEXT) points to ssh://h: only unix:// and tcp:// are supported',
     ],
   ])('are none for the context %s that cannot be used: %s', (name, host, message) => {
     expect(() => placesToTry({ DOCKER_CONTEXT: name }, homeWithContext(host))).toThrow(
@@ -154,7 +154,7 @@ describe('places', () => {
 
   it('that are none of the known forms are refused with what would do', () => {
     expect(() => placesToTry({ DOCKER_HOST: 'ssh://h' }, '/none')).toThrow(
-      /DOCKER_HOST=ssh:\/\/h: only unix:\/\/ and tcp:\/\/ are known/,
+      /DOCKER_HOST=ssh:\/\/h: only unix:\/\/ and tcp:\/\/ are supported/,
     );
   });
 });
@@ -204,7 +204,7 @@ describe('an engine', () => {
     const { DOCKER_CERT_PATH } = other;
 
     await expect(connectEngine(chosen)).rejects.toMatchObject({
-      message: expect.stringContaining('does it need TLS, as with DOCKER_TLS_VERIFY=1?') as string,
+      message: expect.stringContaining('if the daemon requires TLS, set DOCKER_TLS_VERIFY=1') as string,
     });
     await expect(
       connectEngine({ ...chosen, DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH }),
@@ -239,7 +239,7 @@ describe('an engine', () => {
     await expect(connectEngine({ DOCKER_HOST: address })).rejects.toMatchObject({
       code: 'E_DOCKER_OLD',
       message: expect.stringMatching(
-        /is 19\.03\.1 \(API 1\.40\): 20\.10 \(API 1\.41\) is needed/,
+        /is version 19\.03\.1 \(API 1\.40\), but Corral needs 20\.10 \(API 1\.41\) or later/,
       ) as unknown,
     });
   });
@@ -249,7 +249,7 @@ describe('an engine', () => {
 
     await expect(connectEngine({ DOCKER_HOST: `unix://${path}` })).rejects.toMatchObject({
       code: 'E_NO_DOCKER',
-      message: `no Docker engine answers. Tried: DOCKER_HOST unix://${path} (ENOENT)`,
+      message: `cannot connect to a Docker daemon. Tried: DOCKER_HOST unix://${path} (ENOENT)`,
     });
   });
 
@@ -284,6 +284,6 @@ it('a socket that may not be used is E_DOCKER_PERMISSION, with who may', () => {
 
   const [code, message, remedy] = JSON.parse(told) as string[];
   expect(code).toBe('E_DOCKER_PERMISSION');
-  expect(message).toMatch(/docker\.sock exists \(owner \d+:\d+, mode 00\) and ada may not use it/);
+  expect(message).toMatch(/docker\.sock exists \(owner \d+:\d+, mode 00\), but ada has no permission to use it/);
   expect(remedy).toBe('sudo usermod -aG docker ada  # then log in again');
 });

@@ -14,7 +14,7 @@ function ask(path, port) {
       answer.setEncoding('utf8').on('data', (text) => (body += text));
       answer.on('end', () => resolve(body));
     });
-    asked.on('timeout', () => asked.destroy(new Error(`no answer at port ${port}`)));
+    asked.on('timeout', () => asked.destroy(new Error(`no response on port ${port}`)));
     asked.on('error', reject);
   });
 }
@@ -24,7 +24,7 @@ try {
   await Promise.any(
     ports.map(async (port) => {
       const { health } = JSON.parse(await ask('/health', port));
-      if (health !== 'true') throw new Error(`${port} cannot write`);
+      if (health !== 'true') throw new Error(`the member on port ${port} cannot commit writes`);
     }),
   );
 } catch (error) {

@@ -55,7 +55,7 @@ const asked = ask(url, options, (answer) => {
   // A proxy that has no /health of its own passes the question on; any answer but 5xx is life.
   process.exitCode = answer.statusCode < 500 ? 0 : 1;
 });
-asked.on('timeout', () => asked.destroy(new Error(`no answer within ${timeoutMs / 1000} s`)));
+asked.on('timeout', () => asked.destroy(new Error(`no response within ${timeoutMs / 1000} s`)));
 asked.on('error', (error) => {
   // Only a server that lives refuses a certificate.
   if (/_ALERT_/.test(error.code)) return;

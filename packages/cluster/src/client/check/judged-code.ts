@@ -58,7 +58,7 @@ export async function judgedCode(
     const why = changed === undefined ? '' : `: ${changed} has changed since the last build`;
     if (old.length > 0) {
       const names = old.map(({ node }) => node).join(' ');
-      const message = `${names} ${old.length === 1 ? 'runs' : 'run'} other code than the sources${why}`;
+      const message = `${names} ${old.length === 1 ? 'runs' : 'run'} code that differs from the sources${why}`;
       const remedies = [`corral dev ${store.name}${nameFlag(name)}`] as const;
       throw new ClusterError('E_INSTALLATION', message, { remedies });
     }

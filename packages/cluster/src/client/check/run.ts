@@ -54,7 +54,7 @@ async function preflight(cluster: Cluster, options: CheckOptions): Promise<numbe
 async function answered(cluster: Cluster): Promise<ClusterStatus> {
   const whole = (status: ClusterStatus): ClusterStatus | undefined =>
     status.nodes.some((node) => node.slowToAnswer === true) ? undefined : status;
-  return cluster.waitFor.until('all members to answer', whole).catch(() => cluster.status());
+  return cluster.waitFor.until('all members to respond', whole).catch(() => cluster.status());
 }
 
 /** Refuses what a cluster that is yet to be made could not stand. Throws ClusterError. */
@@ -73,23 +73,23 @@ function checkSize(
   const what = `${has} ${central} central node${central === 1 ? '' : 's'}`;
   const grow: readonly Remedy[] =
     name === undefined
-      ? ['give it three: --central 3']
+      ? ['use three central nodes: --central 3']
       : [
           addNodes('central', 3 - central, name),
-          'check a cluster of three that is made for it: --fresh',
+          'run the check on a temporary three-node cluster: --fresh',
         ];
   if (loseQuorum !== true && tolerates === 0 && faults.some(losesNodes)) {
     throw new ClusterError(
       'E_NO_QUORUM',
-      `${what} and can lose none: every fault would stop all writes`,
-      { remedies: [...grow, 'check that it comes back all the same: --lose-quorum'] },
+      `${what} and cannot tolerate losing one: every fault would stop all writes`,
+      { remedies: [...grow, 'check that it recovers from a loss of quorum: --lose-quorum'] },
     );
   }
   const between = faults.find((kind) => linkKinds.includes(kind));
   if (central > 1 || between === undefined) return;
   throw new ClusterError(
     'E_CONFIG',
-    `${what}, and ${between} needs two: it breaks what is between them`,
+    `${what}, but ${between} needs at least two, because it breaks the links between them`,
     { remedies: grow.slice(0, 1) },
   );
 }
@@ -102,7 +102,7 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
   if (status.state === 'healthy') return;
   const flag = nameFlag(cluster.name);
   if (status.state === 'stopped') {
-    throw new ClusterError('E_FAILED', `"${cluster.name}" is stopped: nothing can be checked`, {
+    throw new ClusterError('E_FAILED', `cannot check "${cluster.name}": it is stopped`, {
       remedies: [`corral start ${cluster.name}`],
     });
   }
@@ -114,8 +114,8 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
   ];
   throw new ClusterError(
     status.state === 'no-quorum' ? 'E_NO_QUORUM' : 'E_FAILED',
-    `"${cluster.name}" is ${status.state} before the check has begun` +
-      (why.length === 0 ? `: faults in force: ${faults.length}` : `: ${why.join(', ')}`),
+    `cannot start the check: "${cluster.name}" is ${status.state}` +
+      (why.length === 0 ? `: active faults: ${faults.length}` : `: ${why.join(', ')}`),
     {
       remedies:
         missing.length === 0

@@ -45,8 +45,8 @@ export function findTree(from: string): string {
   }
   throw new ClusterError(
     'E_DEV_TREE',
-    `no working tree of Corral at ${start}: no ${marker} there`,
-    { remedies: ['give the folder of a clone: --from DIR', 'work in a clone, after npm ci'] },
+    `${start} is not inside a Corral working tree: ${marker} was not found`,
+    { remedies: ['pass the directory of a Corral clone: --from DIR', 'run the command in a Corral clone, after npm ci'] },
   );
 }
 
@@ -135,7 +135,7 @@ async function loadRolldown(tree: string): Promise<typeof Rolldown> {
   } catch (error) {
     throw new ClusterError(
       'E_DEV_TREE',
-      `rolldown, which builds, cannot be loaded: ${errorMessage(error)}`,
+      `cannot load the bundler rolldown: ${errorMessage(error)}`,
       { cause: error, remedies: [`cd ${shellWord(tree)} && npm ci --include=dev`] },
     );
   }
@@ -161,7 +161,7 @@ function buildError(
   const more = shown.length > 1 ? ` (and ${shown.length - 1} more)` : '';
   return new ClusterError(
     'E_DEV_BUILD',
-    `${component.name} does not build: ${shown[0] ?? 'no reason was given'}${more}`,
+    `${component.name} failed to build: ${shown[0] ?? 'no reason was given'}${more}`,
     { details: { problems, log: shown.slice(1, 10) } },
   );
 }

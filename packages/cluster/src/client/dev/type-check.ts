@@ -112,5 +112,5 @@ function readReport(text: string, code: number): TypeReport {
     return row === undefined ? [] : [{ file, line: Number(row), column: Number(column), message }];
   });
   if (code === 0 || problems.length > 0) return { state: 'checked', problems };
-  return { state: 'failed', why: text.trim().split('\n')[0] ?? `tsc ended with ${code}` };
+  return { state: 'failed', why: text.trim().split('\n')[0] ?? `tsc exited with ${code}` };
 }

@@ -92,8 +92,8 @@ function lostV2(keys: readonly string[]): readonly Omission[] {
   return [
     {
       what: `keys of the v2 API (${left.slice(0, 3).join(' ')}${left.length > 3 ? ' ...' : ''})`,
-      why: 'etcd 3.6 has no such API',
-      instead: 'corral export compose --store etcd --data DIR has them for an etcd 3.5',
+      why: 'etcd 3.6 has no v2 API',
+      instead: 'to export them for etcd 3.5, run corral export compose --store etcd --data DIR',
     },
   ];
 }
@@ -108,10 +108,10 @@ function describeForEtcd(
   const { hidden } = v2Keys;
   const users = {
     what: 'users and roles of the v2 API',
-    why: 'keys alone can be imported',
+    why: 'only keys can be imported',
     instead: 'add them with etcdctl',
   };
-  const indexes = { what: 'indexes of the v2 API', why: 'its keys are written anew' };
+  const indexes = { what: 'indexes of the v2 API', why: 'the keys get new indexes when they are imported' };
   const omissions = [...lost, indexes, ...(hasV2Users ? [users] : [])];
   return { data: { folder, hasSnapshot, v2Keys: { hidden } }, omissions };
 }
@@ -120,7 +120,7 @@ function refuseUsed(folder: string): void {
   const found = statSync(folder, { throwIfNoEntry: false });
   if (found === undefined) return;
   if (found.isDirectory() && readdirSync(folder).length === 0) return;
-  throw new ClusterError('E_FAILED', `${folder} is there already, and nothing is overwritten`, {
-    remedies: ['choose another folder by --data DIR'],
+  throw new ClusterError('E_FAILED', `${folder} already exists, and export does not overwrite it`, {
+    remedies: ['choose another directory with --data DIR'],
   });
 }

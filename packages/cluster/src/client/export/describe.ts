@@ -47,7 +47,7 @@ export function describeForExport(
     machineParts: [...machineParts(plan.nodes), ...lostPorts(withStore), ...lost.ofMachine],
     omissions: [
       ...missingImage(store),
-      ...without.map(({ name }) => ({ what: name, why: 'its cloud-config starts no store' })),
+      ...without.map(({ name }) => ({ what: name, why: 'its cloud-config does not start etcd' })),
       ...lost.others,
     ],
   };
@@ -60,7 +60,7 @@ export function withFaults(
 ): ExportedCluster {
   const left = faults.map((fault) => ({
     what: `the fault "${describeFault(fault.spec)}"`,
-    why: 'only Corral breaks clusters',
+    why: 'faults can only be injected in Corral',
   }));
   return { ...cluster, omissions: [...cluster.omissions, ...left] };
 }
@@ -80,8 +80,8 @@ function describeStore(plan: ClusterPlan, kind: StoreKind): ExportedStore {
 
 function missingImage({ kind, image }: ExportedStore): readonly Omission[] {
   if (kind === 'etcd') return [];
-  const instead = 'make it by "corral image build etcd2"';
-  return [{ what: `the image ${image}`, why: 'no registry has it', instead }];
+  const instead = 'build it with "corral image build etcd2"';
+  return [{ what: `the image ${image}`, why: 'it is not published in any registry', instead }];
 }
 
 function describeNode(node: NodePlan, kind: StoreKind): ExportedNode {
@@ -119,7 +119,7 @@ function lostPorts(nodes: readonly NodePlan[]): readonly Omission[] {
   });
   return lost.map(([, what]) => ({
     what: `port ${what}`,
-    why: 'containers of the store have one port for clients, and one for members',
+    why: 'an exported container has only one client port and one peer port',
   }));
 }
 

@@ -24,18 +24,18 @@ const parts: readonly Part[] = [
   {
     names: ({ fleet, units }) =>
       fleet.length > 0 || units.some(({ name }) => ofFleet.includes(name)) ? ['fleet'] : [],
-    why: 'the engine itself places services on machines',
-    instead: 'write a service for each unit of fleet',
+    why: 'the orchestrator schedules services itself',
+    instead: 'define a service for each fleet unit',
   },
   {
     names: ({ flannel, units }) =>
       flannel.length > 0 || units.some(({ name }) => name === ofFlannel) ? ['flannel'] : [],
-    why: 'the engine has networks of its own',
+    why: 'the orchestrator provides its own networking',
   },
   {
     names: ({ locksmith, update }) =>
       locksmith.length > 0 || update.size > 0 ? ['updates and locksmith'] : [],
-    why: 'the system of the machines is not in this file',
+    why: 'this file does not manage the operating system of the machines',
   },
   {
     names: ({ units }) =>
@@ -44,18 +44,18 @@ const parts: readonly Part[] = [
         .filter(
           (name) => ![...ofStore, ...ofFleet, ofFlannel, 'locksmithd.service'].includes(name),
         ),
-    why: 'units of systemd do not run in the container of the store',
-    instead: 'write a service for it, or set it up on the machines',
+    why: 'systemd units do not run in the etcd container',
+    instead: 'define a service for it, or set it up on the machines',
   },
   {
     names: ({ writeFiles }) => writeFiles.map(({ path }) => path),
-    why: 'files of the cloud-config are not in the container of the store',
+    why: 'files from the cloud-config are not copied into the etcd container',
     instead: 'set them up on the machines',
   },
   {
     names: ({ users, sshAuthorizedKeys }) =>
       users.length > 0 || sshAuthorizedKeys.length > 0 ? ['users and SSH keys'] : [],
-    why: 'nobody logs in to the container of the store',
+    why: 'the etcd container does not support logins',
   },
 ];
 
@@ -139,7 +139,7 @@ function isCarried(name: string, kind: StoreKind): boolean {
 }
 
 function whyLost(name: string, kind: StoreKind): string {
-  if (!name.startsWith('ETCD_')) return 'it is no setting of the store';
-  if (ofTheMachine.test(name)) return 'its value names files or addresses of the node';
-  return kind === 'etcd' ? 'etcd 3 does not know it' : "Corral's store does not know it";
+  if (!name.startsWith('ETCD_')) return 'it is not an etcd setting';
+  if (ofTheMachine.test(name)) return 'its value refers to files or addresses of the node';
+  return kind === 'etcd' ? 'etcd 3 does not support it' : "Corral's etcd does not support it";
 }

@@ -57,7 +57,7 @@ export async function memberFolders(
   if (first !== undefined && found.length >= needed) return [first, ...others];
   throw new ClusterError(
     'E_FAILED',
-    `the data of ${needed} members are needed, and ${found.length} can be read (${problems.join('; ')})`,
+    `the export needs the data of ${needed} members, but only ` + `${found.length} can be read (${problems.join('; ')})`,
   );
 }
 
@@ -67,7 +67,7 @@ function below(root: string, { dataDir, walDir }: Folders): Folders {
     dataDir: place(dataDir),
     walDir: walDir === undefined ? undefined : place(walDir),
   };
-  if (!existsSync(join(found.dataDir, 'member'))) throw new Error(`no member in ${dataDir}`);
+  if (!existsSync(join(found.dataDir, 'member'))) throw new Error(`no member data in ${dataDir}`);
   return found;
 }
 
@@ -101,5 +101,5 @@ async function copyOut(
 async function run(access: NodeAccess, words: readonly string[]): Promise<void> {
   const output = keptOutput();
   const code = await access.run(words, output.ends);
-  if (code !== 0) throw new Error(`${words.join(' ')} ended with ${code}: ${output.text()}`);
+  if (code !== 0) throw new Error(`${words.join(' ')} exited with ${code}: ${output.text()}`);
 }

@@ -17,7 +17,7 @@ export async function saveEtcd(
   const { plan, nodes, environment } = source;
   const leader = nodes.find(({ state, raft }) => state === 'running' && raft?.role === 'leader');
   if (leader === undefined) {
-    const message = `"${plan.name}" has no leader, and a real etcd gives its data only while it runs`;
+    const message = `"${plan.name}" has no leader: data can only be exported from a real etcd while it is running`;
     throw new ClusterError('E_FAILED', message, { remedies: [`corral start ${plan.name}`] });
   }
   const alone = { ...plan, nodes: plan.nodes.filter(({ name }) => name === leader.name) };
@@ -38,5 +38,5 @@ export async function saveEtcd(
     },
   );
   if (code === 0) return lost;
-  throw new ClusterError('E_FAILED', `${leader.name} gives no snapshot: ${output.text()}`);
+  throw new ClusterError('E_FAILED', `cannot get a snapshot from ${leader.name}: ${output.text()}`);
 }

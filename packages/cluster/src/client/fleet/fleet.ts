@@ -39,7 +39,7 @@ export type FleetCluster = {
 };
 
 const storeTimeoutMs = 5_000;
-const noAnswer = 'the store does not answer';
+const noAnswer = 'the store is not responding';
 
 /** `web` means web.service. Every method throws ClusterError. */
 export class Fleet {
@@ -165,7 +165,7 @@ export class Fleet {
       .sort((a, b) => rank(a) - rank(b))
       .flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
     if (endpoints.length === 0) {
-      throw new ClusterError('E_FAILED', `"${name}" is stopped: no store answers`, {
+      throw new ClusterError('E_FAILED', `"${name}" is stopped, so there is no member to connect to`, {
         remedies: [`corral start ${name}`],
       });
     }
@@ -222,5 +222,5 @@ async function storedTemplate(
 }
 
 function unknownUnit(name: string): ClusterError {
-  return new ClusterError('E_FAILED', `fleet has no unit ${name}: give its text`);
+  return new ClusterError('E_FAILED', `fleet has no unit ${name}: pass the contents of its unit file`);
 }

@@ -81,7 +81,7 @@ export function isInState({ wanted, places }: FleetUnit, state: string): boolean
 /** "web.service is active (running) on w1", "web.service is on no node: ...". */
 export function describeUnit({ name, wanted, places, why }: FleetUnit): string {
   if (places.length === 0) {
-    return why === undefined ? `${name} is ${wanted}` : `${name} is on no node: ${why}`;
+    return why === undefined ? `${name} is ${wanted}` : `${name} is not on any node: ${why}`;
   }
   const each = places.map(({ node, active, sub }) => `${active} (${sub}) on ${node}`);
   return `${name} is ${each.join(', ')}`;
@@ -90,10 +90,10 @@ export function describeUnit({ name, wanted, places, why }: FleetUnit): string {
 function whyNowhere(job: Job, snapshot: Snapshot, nodes: readonly FleetNode[]): string {
   const target = nodes.find(({ machineId }) => machineId === job.target);
   if (target !== undefined && target.state !== 'running') {
-    return `${target.name}, where it was, is ${target.state}. It moves once fleet has noticed`;
+    return `its node ${target.name} is ${target.state}. fleet will reschedule it once it detects this`;
   }
   if (target !== undefined && snapshot.machines.has(target.machineId)) {
-    return `${target.name} has not taken it yet`;
+    return `${target.name} has not loaded it yet`;
   }
   const why = explainUnit(snapshot, job.name)?.summary ?? 'it has just been removed';
   return nodes.reduce(

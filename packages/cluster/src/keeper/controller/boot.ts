@@ -135,7 +135,7 @@ export async function prove(boot: Omit<Boot, 'steps' | 'emit'>): Promise<string>
     return explain(boot, new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error }));
   }
   const names = namesOf(central.map(({ plan }) => plan));
-  if (isGuarded) return `users are switched on, so nothing was written; asked ${names}`;
+  if (isGuarded) return `authentication is enabled, so no test key was written; queried ${names}`;
   return `wrote /corral/ready through ${through.plan.name}, read it back on ${names}`;
 }
 

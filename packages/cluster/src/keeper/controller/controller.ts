@@ -189,7 +189,7 @@ export class Controller {
     await this.#options.runtime.adopt();
     // The nodes run, and need a keeper even if a port was taken meanwhile.
     await this.#servePorts().catch((error: unknown) => {
-      this.#options.logger.error('a port cannot be served', { error: errorMessage(error) });
+      this.#options.logger.error('cannot listen on a port', { error: errorMessage(error) });
     });
   }
 
@@ -363,8 +363,8 @@ export class Controller {
     const { runtime } = this.#options;
     const { name, etcd } = this.#plan;
     if (etcd !== undefined && request.component.program === 'etcd2') {
-      const message = `"${name}" runs etcd ${etcd.version}: no node of it would run this code`;
-      const remedies = ["name a cluster with Corral's own store: -n NAME"] as const;
+      const message = `"${name}" runs etcd ${etcd.version}, so none of its nodes would run this code`;
+      const remedies = ["choose a cluster that runs Corral's etcd: -n NAME"] as const;
       return Promise.reject(new ClusterError('E_CONFIG', message, { remedies }));
     }
     const world = this.#rollWorld(context);

@@ -174,7 +174,7 @@ export class Faults {
     };
     found.timer = clock.setTimer(leftMs, () => {
       this.heal(id).catch((error: unknown) => {
-        logger.error('a fault did not heal by itself', { id, error: errorMessage(error) });
+        logger.error('failed to heal a fault automatically', { id, error: errorMessage(error) });
       });
     });
     return found.record;
@@ -213,8 +213,8 @@ export class Faults {
     if (open.length === 0) return;
     const names = open.map(({ from, to }) => `${from}:${to}`).join(' ');
     const why = this.#inForce.has(id)
-      ? `${names} still passes: the fault has no effect`
-      : `${names} passes: the fault was healed before it could be proven`;
+      ? `the fault had no effect: traffic still passes on ${names}`
+      : `the fault was healed before it could be verified: traffic passes on ${names}`;
     throw new ClusterError('E_FAILED', why);
   }
 

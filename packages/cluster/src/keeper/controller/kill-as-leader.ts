@@ -30,7 +30,7 @@ export async function killAsLeader(cluster: Killable, url: string): Promise<stri
     return undefined;
   };
   const timing = { clock: systemClock, timeoutMs: limitMs, intervalMaxMs: 50 };
-  const name = await poll(leading, { ...timing, what: `${url} to lead` }).catch(
+  const name = await poll(leading, { ...timing, what: `${url} to become leader` }).catch(
     (error: unknown) => {
       if (error instanceof ClusterError) throw error;
       throw new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error });

@@ -12,11 +12,11 @@ export function linksOfMembers({ nodes, name }: ClusterPlan): readonly LinkName[
   const [only = 'n1'] = central;
   throw new ClusterError(
     'E_FAULT_UNAVAILABLE',
-    `"${name}" has one central node, which leads whenever it runs`,
+    `"${name}" has only one central node, which is the leader whenever it is running`,
     {
       details: { fault: 'no-leader' },
       remedies: [
-        `corral fault pause ${only} --for 5s${nameFlag(name)}  # nobody answers meanwhile`,
+        `corral fault pause ${only} --for 5s${nameFlag(name)}  # stops all responses for 5 s`,
       ],
     },
   );

@@ -103,7 +103,7 @@ async function takeBack(
     askAny(urls, (url) => store.removeMember(url, id, view.user)),
   );
   if (removed?.kind === 'done') return;
-  const why = removed?.why ?? 'no answer';
+  const why = removed?.why ?? 'no response';
   throw refusalError(`the cluster refused to remove ${node.name}`, why, view, node.name);
 }
 
@@ -116,7 +116,7 @@ function refusalError(
 ): ClusterError {
   const missing = explainMissing(view).missing.filter(({ node }) => node !== leaving);
   const remedies: readonly Remedy[] = wantsRoot(why)
-    ? ["give root's credentials, since authentication is on: --user root:PASSWORD"]
+    ? ["pass root's credentials, because authentication is enabled: --user root:PASSWORD"]
     : bringBack(missing, view.status.name);
   return new ClusterError('E_FAILED', `${what}: ${why}`, { remedies });
 }
@@ -140,8 +140,8 @@ async function listMembers(
 ): Promise<readonly Member[]> {
   const list = await askAny(urls, (url) => store.members(url, undefined, view.user));
   if (list?.kind === 'done') return list.value;
-  const why = list?.why ?? 'no answer';
-  throw refusalError(`${otherwise}: its cluster does not list its members`, why, view);
+  const why = list?.why ?? 'no response';
+  throw refusalError(`${otherwise}: failed to list the cluster's members`, why, view);
 }
 
 /** A member waits for one that will not come, and could not be told. */
@@ -151,10 +151,10 @@ function leftError(
 ): ClusterError {
   const { peerUrl, id, cluster } = left;
   const flag = nameFlag(cluster);
-  const message = `${errorMessage(error)}. A member at ${peerUrl} is announced, and will not come`;
+  const message = `${errorMessage(error)}. A member at ${peerUrl} is still registered, but will never start`;
   const remedies: readonly Remedy[] =
     id === undefined
-      ? [`corral etcdctl${flag} member list  # has the id of ${peerUrl}, for member remove`]
+      ? [`corral etcdctl${flag} member list  # shows the ID of ${peerUrl}, to pass to member remove`]
       : [`corral etcdctl${flag} member remove ${id}`];
   return new ClusterError('E_FAILED', message, { cause: error, remedies });
 }
@@ -208,7 +208,7 @@ function memberUrls(view: MembershipView, except: string): Urls {
     ...others.filter(({ slowToAnswer }) => slowToAnswer === true),
   ].flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
   if (status.state !== 'no-quorum' && first !== undefined) return [first, ...rest];
-  throw noQuorumError('membership cannot change', view);
+  throw noQuorumError('cannot change the membership', view);
 }
 
 /** ClusterError E_NO_QUORUM: who is missing, why, and the command for each. */
@@ -216,7 +216,7 @@ export function noQuorumError(what: string, view: QuorumView): ClusterError {
   const { reachable, missing } = explainMissing(view);
   const { words: there, isEnough: enough } = countReachable(view);
   const reasons = missing.map(({ node, why }) => `${node} ${why}`);
-  const all = [there, ...reasons, ...(enough ? ['an election is under way'] : [])].join(', ');
+  const all = [there, ...reasons, ...(enough ? ['an election is in progress'] : [])].join(', ');
   const remedies = bringBack(missing, view.status.name);
   return new ClusterError('E_NO_QUORUM', `${what}: ${all}`, {
     details: { reachable, missing },

@@ -84,7 +84,7 @@ export class NextFailures {
     if (this.#known.size < knownMax) return;
     const oldest = [...this.#known.values()].find(({ over }) => over.signal.aborted);
     if (oldest === undefined) {
-      const message = `${knownMax} failures wait for their requests already`;
+      const message = `too many request faults: ${knownMax} are already waiting for a matching request`;
       throw new ClusterError('E_FAILED', message, { remedies: ['corral fault heal --all'] });
     }
     this.#known.delete(oldest.id);

@@ -30,7 +30,7 @@ export async function resetCluster(reset: Reset): Promise<void> {
       // An alarm ends when the store is emptied.
       return judge(now.nodes, now.otherMembers).state === 'healthy' ? now : undefined;
     },
-    { clock, what: 'all nodes to be well', timeoutMs: bootLimitMs, intervalMaxMs: 50, signal },
+    { clock, what: 'all nodes to be healthy', timeoutMs: bootLimitMs, intervalMaxMs: 50, signal },
   ).catch((error: unknown) => {
     throw new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error });
   });

@@ -47,7 +47,7 @@ export function findComponent(word: string): Component {
   const list = components
     .map(({ name, aliases }) => (aliases.length === 0 ? name : `${name} (${aliases.join(', ')})`))
     .join(', ');
-  throw new ClusterError('E_USAGE', `no component "${word}". Components: ${list}`);
+  throw new ClusterError('E_USAGE', `unknown component "${word}". Components: ${list}`);
 }
 
 /** True where the component is at work on a node, or would be. */

@@ -67,12 +67,12 @@ export async function rollDiscovery(
     await apply(text);
   } catch (error) {
     const told = await apply(had).then(
-      () => 'it has the code it had again',
-      (again: unknown) => `it did not come back with the code it had: ${errorMessage(again)}`,
+      () => 'the previous code was restored',
+      (again: unknown) => `it also failed to start with the previous code: ${errorMessage(again)}`,
     );
     throw new ClusterError(
       'E_DEV_WORSE',
-      `${component.name} ${names.now ?? ''} does not start: ${errorMessage(error)}; ${told}`,
+      `${component.name} ${names.now ?? ''} failed to start: ${errorMessage(error)}; ${told}`,
       { cause: error },
     );
   }

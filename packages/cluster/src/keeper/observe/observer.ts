@@ -130,7 +130,7 @@ export class Observer {
       await this.#pause(isMoving ? pauseMs.moving : pauseMs.calm);
       if (this.#watchers.size === 0) break;
       await this.#look().catch((error: unknown) => {
-        this.#logger.warn('a look at the cluster failed', { error: errorMessage(error) });
+        this.#logger.warn('failed to poll the cluster status', { error: errorMessage(error) });
       });
     }
     this.#isRunning = false;

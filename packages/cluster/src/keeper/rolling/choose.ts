@@ -24,10 +24,10 @@ export function chooseNodes(
   if (!isJudgeable(status)) {
     throw new ClusterError(
       'E_NO_QUORUM',
-      `"${status.name}" has no quorum: whether new ${change.noun} makes it worse could not be told`,
+      `"${status.name}" has no quorum, so Corral could not verify that the new ${change.noun} works`,
       {
         remedies: [
-          `corral status${nameFlag(status.name)}  # tells what is missing, and what brings it back`,
+          `corral status${nameFlag(status.name)}  # shows which nodes are missing and how to recover them`,
         ],
       },
     );
@@ -42,7 +42,7 @@ export function chooseNodes(
   const [first] = refusals;
   if (names !== undefined && first !== undefined) {
     const isDown = wanted.some(({ name, state }) => name === first.node && state !== 'running');
-    throw new ClusterError('E_FAILED', `${first.node} ${first.why}; no node was touched`, {
+    throw new ClusterError('E_FAILED', `${first.node} ${first.why}; no node was changed`, {
       remedies: isDown ? [`corral node start ${first.node}${nameFlag(status.name)}`] : [],
     });
   }

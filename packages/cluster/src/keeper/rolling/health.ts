@@ -27,17 +27,17 @@ export function committedIn(status: ClusterStatus): number {
 export function lagOf(status: ClusterStatus, name: string, mark: number): string | undefined {
   const node = status.nodes.find((one) => one.name === name);
   const leader = leaderOf(status.nodes);
-  if (node === undefined) return 'is not there any more';
+  if (node === undefined) return 'no longer exists';
   if (node.state !== 'running') return `is ${node.state}`;
   if (node.role !== 'central') return undefined;
   const { raft } = node;
-  if (raft === null) return node.slowToAnswer === true ? 'is slow to answer' : 'does not answer';
-  if (leader === undefined) return 'sees no leader';
+  if (raft === null) return node.slowToAnswer === true ? 'is slow to answer' : 'is not responding';
+  if (leader === undefined) return 'has no leader';
   if (raft.role === 'candidate' || raft.term !== leader.raft?.term) {
-    return `does not follow ${leader.name}`;
+    return `is not following ${leader.name}`;
   }
-  if (node.waitsForQuorum === true) return 'serves no clients yet';
-  return raft.applied >= mark ? undefined : `has applied ${raft.applied} of ${mark}`;
+  if (node.waitsForQuorum === true) return 'is not serving clients yet';
+  return raft.applied >= mark ? undefined : `has applied the log only up to index ${raft.applied} of ${mark}`;
 }
 
 /** Another member is slow to answer, too: then it is the machine, and not what one of them runs. */
@@ -47,7 +47,7 @@ export function isBusy({ nodes }: ClusterStatus, name: string): boolean {
 
 /** Tells in a few words how the cluster has become worse. */
 export function describeLoss(before: ClusterStatus, now: ClusterStatus): string {
-  if (now.leader === null) return 'nobody leads';
+  if (now.leader === null) return 'there is no leader';
   const was = `${before.state}, can lose ${before.tolerates}`;
   return `the cluster is ${now.state}, can lose ${now.tolerates} (it was ${was})`;
 }

@@ -47,7 +47,7 @@ export async function rollNodes(
   const { nodes, skipped } = inAnyState
     ? chooseAny(before, names)
     : chooseNodes(before, change, names);
-  for (const { node, why } of skipped) emit({ kind: 'warning', text: `${node} ${why}: left out` });
+  for (const { node, why } of skipped) emit({ kind: 'warning', text: `${node} ${why}: skipped` });
   const changed = nodes.filter(({ name }) => !change.has(world.handle(name)));
   const gap = change.unit === storeUnit ? gapOf(before, changed) : undefined;
   if (gap !== undefined) emit({ kind: 'warning', text: gap });
@@ -76,8 +76,8 @@ export function gapOf(before: ClusterStatus, nodes: readonly NodeStatus[]): stri
   const central = before.nodes.filter((node) => node.role === 'central').length;
   if (before.tolerates > 0 || !nodes.some((node) => node.role === 'central')) return undefined;
   return central === 1
-    ? '1 central node: writes wait while it restarts'
-    : `${central < 3 ? central : 'only just enough'} central nodes: writes wait while one of them restarts`;
+    ? 'only 1 central node: writes block while it restarts'
+    : `${central < 3 ? central : 'only just enough'} central nodes: writes block while one of them restarts`;
 }
 
 class Roll {
@@ -120,7 +120,7 @@ class Roll {
     this.done.push({ node: name, was, now: change.version, ms });
     const installed = `installed ${change.noun}`;
     const now = change.version ?? installed;
-    const text = `${was === change.version ? `${now}, started again` : `${was ?? installed} → ${now}`} · ${how}`;
+    const text = `${was === change.version ? `${now}, restarted` : `${was ?? installed} → ${now}`} · ${how}`;
     emit({ kind: 'step', name, state: 'done', ms, text });
     return true;
   }
@@ -161,7 +161,7 @@ class Roll {
       kept.length === 0 ? '' : `; ${kept.map((one) => one.node).join(' ')} kept the new ${noun}`;
     return new ClusterError(
       worse,
-      `${title} makes ${name} worse: ${errorMessage(cause)}. ${told}${has}`,
+      `${title} failed the health check on ${name}: ${errorMessage(cause)}. ${told}${has}`,
       {
         cause,
         details: { node: name, log },
@@ -194,8 +194,8 @@ class Roll {
     }
     const told = names.map((name) => {
       const why = problems.get(name);
-      const what = `${name} has ${this.#had.get(name) ?? `the installed ${change.noun}`} again`;
-      return why === undefined ? what : `${what}, but is not well: ${why}`;
+      const what = `${name} was rolled back to ${this.#had.get(name) ?? `the installed ${change.noun}`}`;
+      return why === undefined ? what : `${what}, but is not healthy: ${why}`;
     });
     return told.join(', ');
   }

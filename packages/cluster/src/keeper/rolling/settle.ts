@@ -86,7 +86,7 @@ function checkLife(
   if (facts.pid === life.pid && (life.pid !== null || mayLack)) return life;
   const reason = facts.units.find(({ name }) => name === unit)?.reason;
   const what = unit === storeUnit ? 'its store' : unit;
-  throw new Error(`${what} ended again (${reason ?? 'it was started anew'})`);
+  throw new Error(`${what} exited again (${reason ?? 'it was restarted'})`);
 }
 
 /** Units that fleet has moved to other nodes are not there any more, and none of these. */
@@ -99,7 +99,7 @@ function brokenUnit(before: readonly UnitStatus[], { units }: NodeFacts): string
   });
   return broken === undefined
     ? undefined
-    : `${broken.name}, which ran before, is ${broken.reason ?? broken.state}`;
+    : `${broken.name}, which was running before, is ${broken.reason ?? broken.state}`;
 }
 
 async function complaint(
@@ -113,6 +113,6 @@ async function complaint(
   const lag = lagOf(now, name, mark);
   if (lag !== undefined) return `it ${lag}`;
   const hasStore = role === 'worker' && handle.clientUrls.length > 0;
-  if (hasStore && !(await serves(handle))) return 'its store does not answer';
+  if (hasStore && !(await serves(handle))) return 'its store is not responding';
   return isAsWell(before, now) ? undefined : describeLoss(before, now);
 }

@@ -46,13 +46,13 @@ export class RebootTurn {
     for (let isTold = false; !signal.aborted; isTold = true) {
       const now = await status();
       if (canMiss(now, name)) return true;
-      const why = `the store would have no quorum without ${name}: ${awayFrom(now, name)}`;
+      const why = `the cluster would lose quorum without ${name}: ${awayFrom(now, name)}`;
       if (clock.now() - begun >= quorumMs) {
-        throw new ClusterError('E_NO_QUORUM', `${why}. ${name} was not touched`, {
-          remedies: [`corral status${nameFlag(now.name)}  # tells what brings them back`],
+        throw new ClusterError('E_NO_QUORUM', `${why}. ${name} was not changed`, {
+          remedies: [`corral status${nameFlag(now.name)}  # shows how to recover them`],
         });
       }
-      if (!isTold) emit({ kind: 'warning', text: `${why}; waiting for them` });
+      if (!isTold) emit({ kind: 'warning', text: `${why}; waiting for the cluster to recover` });
       await clock.sleep(lookMs, { signal }).catch(() => undefined);
     }
     return false;
@@ -67,14 +67,14 @@ export class RebootTurn {
       const { kind } = await lock
         .lock(node.machineId, reason, { releasedBy })
         .catch((cause: unknown) => {
-          const why = `${node.name} cannot take the reboot lock, and was not touched`;
+          const why = `${node.name} cannot acquire the reboot lock, and was not changed`;
           throw new ClusterError('E_FAILED', `${why}: ${errorMessage(cause)}`, { cause });
         });
       if (kind !== 'full') return true;
       const status = await lock.status();
       // Somebody has released it just now.
       if (status.available > 0) continue;
-      const text = `${node.name} waits for the reboot lock: ${this.holders(status)}`;
+      const text = `${node.name} is waiting for the reboot lock: ${this.holders(status)}`;
       if (text !== told) emit({ kind: 'warning', text });
       told = text;
       await clock.sleep(lookMs, { signal }).catch(() => undefined);
@@ -94,13 +94,13 @@ export class RebootTurn {
 
   /** `n2 holds it since 2015-10-21T07:28:00.000Z (a new kernel)` */
   holders({ holders, max }: LockStatus): string {
-    if (holders.length === 0) return `it has ${max} places`;
+    if (holders.length === 0) return `it has ${max} slots`;
     return holders
       .map(({ id, note }) => {
         const { plan } = this.#options;
         const name = plan.nodes.find(({ machineId }) => machineId === id)?.name ?? `machine ${id}`;
         if (note === undefined) return `${name} holds it`;
-        return `${name} holds it since ${new Date(note.since).toISOString()} (${note.reason})`;
+        return `${name} has held it since ${new Date(note.since).toISOString()} (${note.reason})`;
       })
       .join(', ');
   }
@@ -125,10 +125,10 @@ function canMiss(status: ClusterStatus, name: string): boolean {
 
 function awayFrom({ nodes }: ClusterStatus, name: string): string {
   const away = nodes.filter((node) => node.role === 'central' && node.name !== name && !node.raft);
-  if (away.length === 0) return 'nobody leads';
+  if (away.length === 0) return 'there is no leader';
   return away
     .map(
-      (node) => `${node.name} ${node.state === 'running' ? 'does not answer' : `is ${node.state}`}`,
+      (node) => `${node.name} ${node.state === 'running' ? 'is not responding' : `is ${node.state}`}`,
     )
     .join(', ');
 }

@@ -45,7 +45,7 @@ export async function upgradeNodes(
   for (const node of nodes) await endFormer(node, turn, roll);
   if (!turn.hasLock) {
     const text =
-      'the store has no v2 API, so there is no reboot lock: others may reboot nodes, too';
+      'the store has no v2 API, so the reboot lock cannot be used: ' + 'other tools may reboot nodes at the same time';
     roll.emit({ kind: 'warning', text });
   }
   const change = new SystemChange({ system, had: await systemsOf(nodes), turn, world: roll });
@@ -69,8 +69,8 @@ function checkUntried(system: System, nodes: readonly NodeHandle[]): void {
   const failed = nodes.find((node) => version !== null && readRecord(node)?.failed === version);
   if (failed === undefined) return;
   const { cluster, plan } = failed;
-  throw new ClusterError('E_FAILED', `${version ?? ''} made ${plan.name} worse before`, {
-    remedies: [`corral upgrade --to ${version ?? ''}${nameFlag(cluster)}  # tries it again`],
+  throw new ClusterError('E_FAILED', `an earlier upgrade to ${version ?? ''} failed the health check on ${plan.name}`, {
+    remedies: [`corral upgrade --to ${version ?? ''}${nameFlag(cluster)}  # retries it`],
   });
 }
 
@@ -78,7 +78,7 @@ function checkUntried(system: System, nodes: readonly NodeHandle[]): void {
 async function endFormer(node: NodeHandle, turn: RebootTurn, world: RollWorld): Promise<void> {
   const { name } = node.plan;
   if (isHalfway(node)) {
-    const text = `${name} was left in the middle of an upgrade: it boots with the system before`;
+    const text = `an earlier upgrade of ${name} was interrupted: rolling it back to its previous system`;
     world.emit({ kind: 'warning', text });
     const before = await world.status();
     await takeBack(node, world);
@@ -86,8 +86,8 @@ async function endFormer(node: NodeHandle, turn: RebootTurn, world: RollWorld): 
     await world.status();
     await settle(node, { before, unit: storeUnit, steadyMs: 100 }, world).catch(
       (cause: unknown) => {
-        const why = `${name} is not well with the system before: ${errorMessage(cause)}`;
-        throw new ClusterError('E_FAILED', `${why}. No other node was touched`, { cause });
+        const why = `${name} is not healthy after the rollback to its previous system: ${errorMessage(cause)}`;
+        throw new ClusterError('E_FAILED', `${why}. No other node was changed`, { cause });
       },
     );
   }

@@ -189,15 +189,15 @@ const isCompacted = /required revision has been compacted/;
 
 function silent(url: string): ClusterError {
   const { host } = new URL(url);
-  return new ClusterError('E_TIMEOUT', `the store at ${host} gave no answer about its keys`, {
-    remedies: ['give it time, and try again'],
+  return new ClusterError('E_TIMEOUT', `the store at ${host} did not respond to a request for its keys`, {
+    remedies: ['wait a moment, then retry'],
   });
 }
 
 function refused(text: string): ClusterError {
   const reason = messageOf(text);
   const asRoot =
-    "give root's credentials, since authentication is on: reset takes --user root:PASSWORD, or ETCDCTL_USER";
+    "pass root's credentials, because authentication is enabled: reset accepts --user root:PASSWORD, or ETCDCTL_USER";
   return new ClusterError('E_FAILED', `the store refused access to its keys: ${reason}`, {
     remedies: [wantsRoot(reason) ? asRoot : 'start over: corral up --recreate'],
   });

@@ -16,11 +16,11 @@ export async function requireApi(
 ): Promise<void> {
   const version = await versionWithout(url, api);
   if (version === undefined) return;
-  const store = etcd === undefined ? "Corral's own store" : 'etcd';
+  const store = etcd === undefined ? "Corral's etcd" : 'etcd';
   throw new ClusterError('E_CONFIG', `"${name}" has no ${api} API: it runs ${store} ${version}`, {
     remedies: [
       ...(api === 'v3' && etcd === undefined ? [enableV3Command(name)] : []),
-      `ask it by the other one: --api ${api === 'v2' ? 'v3' : 'v2'}`,
+      `use the other API: --api ${api === 'v2' ? 'v3' : 'v2'}`,
     ],
   });
 }

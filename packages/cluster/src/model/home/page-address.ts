@@ -47,7 +47,7 @@ export function writePageFile(folder: string, address: PageAddress): string {
 <meta name="referrer" content="no-referrer">
 <meta http-equiv="refresh" content="0; url=${url}">
 <title>Corral</title>
-<a href="${url}">The page of the cluster</a>
+<a href="${url}">Open the cluster dashboard</a>
 `;
   writeFileSync(path, text, { mode: 0o600 });
   chmodSync(path, 0o600);

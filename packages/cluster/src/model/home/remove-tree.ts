@@ -25,7 +25,7 @@ export function checkRemovable(path: string, table = readMountTable()): void {
   const mount = existsSync(path) ? findMount(realpathSync(path), table) : undefined;
   if (mount === undefined) return;
   throw new ClusterError('E_FAILED', `${path} cannot be removed: ${mount} is mounted there`, {
-    remedies: ['run it on this machine, not on the node'],
+    remedies: ['run the command on the host, not on the node'],
   });
 }
 

@@ -15,20 +15,20 @@ export function asUnfitFolder(error: unknown, home: string): unknown {
   if (path === undefined || (!refusals.has(code) && !full.has(code))) return error;
   // A path below both is the cluster's.
   const folder = [
-    { variable: 'CORRAL_HOME', place: home, what: 'where clusters live' },
-    { variable: 'TMPDIR', place: tmpdir(), what: 'where temporary files are' },
+    { variable: 'CORRAL_HOME', place: home, what: 'the directory for clusters' },
+    { variable: 'TMPDIR', place: tmpdir(), what: 'the directory for temporary files' },
   ].find(({ place }) => leadsInto(place, path) || leadsInto(path, place));
   if (folder === undefined) return error;
   const { variable, place, what } = folder;
-  const message = `${place}, ${what}, cannot be used: ${errorMessage(error)}. ${variable} names another folder`;
+  const message = `cannot use ${place} (${what}): ${errorMessage(error)}. Set ${variable} to use another directory`;
   return new ClusterError(full.has(code) ? 'E_DISK_LOW' : 'E_FOLDER_UNFIT', message, {
     cause: error,
     details: { variable, folder: place },
     remedies: [
-      `set ${variable} to a folder that you can write to`,
+      `set ${variable} to a directory that you can write to`,
       full.has(code)
         ? 'free some space there'
-        : `make ${place} yours again, if a command with sudo made it`,
+        : `make your user the owner of ${place}, if a command run with sudo created it`,
     ],
   });
 }

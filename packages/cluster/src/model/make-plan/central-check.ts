@@ -14,10 +14,10 @@ export function checkCentralNodes({ nodes }: Pick<ClusterPlan, 'nodes'>): void {
     if (nodeUrls(node).client.length === 0) {
       throw new ClusterError(
         'E_CLOUD_CONFIG',
-        `${file} sets nothing below coreos.etcd2: a central node is a member of the store`,
+        `${file} has no settings under coreos.etcd2, but a central node must be an etcd member`,
         {
           remedies: [
-            'add below "coreos:" the line  etcd2: {advertise-client-urls: "http://$private_ipv4:2379"}',
+            'add this line under "coreos:"  etcd2: {advertise-client-urls: "http://$private_ipv4:2379"}',
           ],
         },
       );
@@ -25,18 +25,17 @@ export function checkCentralNodes({ nodes }: Pick<ClusterPlan, 'nodes'>): void {
     if (isProxy(node)) {
       throw new ClusterError(
         'E_CLOUD_CONFIG',
-        `${placeOf(node, 'ETCD_PROXY')} makes a proxy of etcd2: a central node is a member of the store`,
+        `${placeOf(node, 'ETCD_PROXY')} configures etcd2 as a proxy, but a central node must be an etcd member`,
         {
-          remedies: [`--cloud-config ${shellWord(`worker=${file}`)}`, 'leave the proxy option out'],
+          remedies: [`--cloud-config ${shellWord(`worker=${file}`)}`, 'remove the proxy option'],
         },
       );
     }
     if (central.length > 1 && namesItselfAlone(node)) {
       throw new ClusterError(
         'E_CLOUD_CONFIG',
-        `${placeOf(node, 'ETCD_INITIAL_CLUSTER')} names one member: each of the ${central.length} ` +
-          'central nodes would be a cluster of its own',
-        { remedies: ['--central 1', 'leave initial-cluster out: the nodes then find each other'] },
+        `${placeOf(node, 'ETCD_INITIAL_CLUSTER')} lists only one member, so each of the ` + `${central.length} central nodes would form a separate cluster`,
+        { remedies: ['--central 1', 'remove initial-cluster, so that the nodes discover each other'] },
       );
     }
   }

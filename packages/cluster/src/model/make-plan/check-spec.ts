@@ -17,18 +17,18 @@ export function checkSpec(spec: ClusterSpec): void {
   const { name, central, workers, preset = 'plain' } = spec;
   const bad = (message: string): ClusterError => new ClusterError('E_CONFIG', message);
   if (!namePattern.test(name)) {
-    throw bad(`"${name}" is no name for a cluster: use a-z, 0-9, - and _, at most 39`);
+    throw bad(`"${name}" is not a valid cluster name: use at most 39 characters from a-z, 0-9, - and _`);
   }
   if (!Number.isInteger(central) || central < 1 || central > centralMax) {
-    throw bad(`--central ${central}: between 1 and ${centralMax} central nodes`);
+    throw bad(`--central ${central}: must be between 1 and ${centralMax}`);
   }
   if (!Number.isInteger(workers) || workers < 0 || workers > workersMax) {
-    throw bad(`--workers ${workers}: between 0 and ${workersMax} workers`);
+    throw bad(`--workers ${workers}: must be between 0 and ${workersMax}`);
   }
   for (const [i, port] of (spec.ports ?? []).entries()) {
     if (!Number.isInteger(port) || port < 1 || port > 65_535)
-      throw bad(`--port ${port}: between 1 and 65535`);
-    if (spec.ports?.indexOf(port) !== i) throw bad(`--port ${port}: it is given twice`);
+      throw bad(`--port ${port}: must be between 1 and 65535`);
+    if (spec.ports?.indexOf(port) !== i) throw bad(`--port ${port}: specified twice`);
   }
   checkFailover(spec);
   checkSet(spec, (set) => upCommand({ ...spec, set }));
@@ -46,7 +46,7 @@ export function checkSpec(spec: ClusterSpec): void {
   if (runtime === undefined || spec.runtime === runtime) return;
   throw new ClusterError(
     'E_CONFIG',
-    `--preset ${preset} needs container nodes: nodes that are plain processes have no Docker engine`,
+    `--preset ${preset} needs container nodes: process nodes have no Docker daemon`,
     { remedies: [upCommand({ ...spec, runtime })] },
   );
 }
@@ -70,7 +70,7 @@ export function checkRoom(plan: ClusterPlan, role: Role): void {
     central,
     workers,
   };
-  throw new ClusterError('E_CONFIG', `"${plan.name}" cannot have one more ${role} node: ${why}`, {
+  throw new ClusterError('E_CONFIG', `cannot add a ${role} node to "${plan.name}": ${why}`, {
     remedies: [`${upCommand(second)}  # boots a second cluster`],
   });
 }
@@ -78,7 +78,7 @@ export function checkRoom(plan: ClusterPlan, role: Role): void {
 function whyNot(preset: Preset, role: 'central' | 'workers', wanted: number): string | undefined {
   const { fixed, ...usual } = architectures[preset];
   if (fixed[role] === undefined || wanted === usual[role]) return undefined;
-  return `the preset "${preset}" has ${usual[role] === 0 ? 'none' : 'one'}, since ${fixed[role]}`;
+  return `the preset "${preset}" has ${usual[role] === 0 ? 'none' : 'one'}, because ${fixed[role]}`;
 }
 
 /** The architecture that has these numbers. */

@@ -208,9 +208,9 @@ export function existsError(spec: ClusterSpec, plan: ClusterPlan, running: boole
   const count = (role: Role): number => plan.nodes.filter((node) => node.role === role).length;
   const found = compare(spec, plan, running);
   const words = found.map(({ text }) => text);
-  const differs = found.length === 0 ? '' : `; you asked for another one: ${words.join(', ')}`;
+  const differs = found.length === 0 ? '' : `; your options differ from it: ${words.join(', ')}`;
   const there = `${count('central')}+${count('worker')} nodes`;
-  const state = running ? `runs since ${plan.createdAt}` : 'is there, but stopped,';
+  const state = running ? `has been running since ${plan.createdAt}` : 'already exists (stopped)';
   const remedies = [
     ...new Set(found.flatMap(({ remedy }) => (remedy === undefined ? [] : [remedy]))),
   ];
@@ -223,10 +223,10 @@ export function existsError(spec: ClusterSpec, plan: ClusterPlan, running: boole
       ...(remedies.length > 0 || hasOtherData(spec, plan)
         ? []
         : running
-          ? ([`corral reset${nameFlag(name)}  # makes it as new`] as const)
-          : ([`corral start ${name}  # starts it as it is`] as const)),
-      `${upCommand(spec, '--recreate')}  # loses its data`,
-      `${upCommand({ ...spec, name: 'OTHER-NAME', ports: undefined })}  # boots a second one`,
+          ? ([`corral reset${nameFlag(name)}  # resets it to its initial state`] as const)
+          : ([`corral start ${name}  # starts it unchanged`] as const)),
+      `${upCommand(spec, '--recreate')}  # deletes its data`,
+      `${upCommand({ ...spec, name: 'OTHER-NAME', ports: undefined })}  # boots a second cluster`,
     ],
   });
 }

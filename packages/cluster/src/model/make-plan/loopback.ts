@@ -22,8 +22,7 @@ export function loopbackWarnings({ cloudConfig: { file, text } }: NodePlan): rea
         const at = lines.findIndex((one, i) => i >= begin - 1 && one.includes(line.trim())) + 1;
         const port = address.split(':')[1] ?? '';
         return [
-          `${file}:${at === 0 ? begin : at} ${address} is this machine's, not the node's store: ` +
-            `write $private_ipv4:${port}, or use --runtime docker`,
+          `${file}:${at === 0 ? begin : at} ${address} refers to the host, not to the ` + `node's store: use $private_ipv4:${port}, or --runtime docker`,
         ];
       }),
   );

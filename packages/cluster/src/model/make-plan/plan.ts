@@ -51,7 +51,7 @@ export function makePlan(
   if (spec.central % 2 === 0) {
     const same = spec.central - 1;
     warnings.push({
-      text: `${spec.central} central nodes tolerate no more failures than ${same}: an even number adds none`,
+      text: `${spec.central} central nodes tolerate no more failures than ${same}: an odd number is recommended`,
     });
   }
   const runtime = spec.runtime ?? 'process';
@@ -238,15 +238,15 @@ function applyHostnames(nodes: readonly NodePlan[], spec: ClusterSpec): NodePlan
     }
     throw new ClusterError(
       'E_CLOUD_CONFIG',
-      `${node.cloudConfig.file} sets hostname: ${hostname}, which cannot be the name of a node`,
-      { remedies: ['use letters, digits, ".", "-" and "_", at most 63, and no word for a role'] },
+      `${node.cloudConfig.file} sets hostname: ${hostname}, which is not a valid node name`,
+      { remedies: ['use at most 63 letters, digits, ".", "-" and "_", and not a role name such as leader'] },
     );
   });
   const names = named.map((node) => node.name);
   const twice = names.find((name, i) => names.indexOf(name) !== i);
   if (twice === undefined) return named;
-  throw new ClusterError('E_CONFIG', `two nodes are called ${twice}`, {
-    remedies: ['give each cloud-config a host name of its own, other than n1 n2 w1 w2'],
+  throw new ClusterError('E_CONFIG', `two nodes are named ${twice}`, {
+    remedies: ['set a unique hostname in each cloud-config, other than n1 n2 w1 w2'],
   });
 }
 
@@ -254,9 +254,8 @@ export function sharedHostname(node: NodePlan, count: number): ClusterError {
   const option = node.role === 'central' ? 'central' : 'workers';
   return new ClusterError(
     'E_CLOUD_CONFIG',
-    `${node.cloudConfig.file} sets hostname: ${hostnameOf(node)} and serves ${count} nodes: they ` +
-      `would all have the same name (line ${lineOfKey(node.cloudConfig.text, 'hostname')})`,
-    { remedies: ['leave hostname out', `use the file for one node: --${option} 1`] },
+    `${node.cloudConfig.file} sets hostname: ${hostnameOf(node)} but is ` + `used for ${count} nodes, which would all have the same name (line ` + `${lineOfKey(node.cloudConfig.text, 'hostname')})`,
+    { remedies: ['remove hostname from the file', `use the file for one node: --${option} 1`] },
   );
 }
 

@@ -40,7 +40,7 @@ export function renewNode(plan: ClusterPlan, node: NodePlan): Renewed {
     return now.text === text ? { node, warnings: [] } : withCloudConfig(plan, node, now);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    const kept = `${node.name} goes on with the text that it had`;
+    const kept = `${node.name} keeps its previous cloud-config`;
     return { node, warnings: [`${error.message}; ${kept}`] };
   }
 }
@@ -69,7 +69,7 @@ export function withCloudConfig(
       ...[...warnings, ...told.warnings].map(({ text }) => text),
       ...(plan.runtime === 'process' ? loopbackWarnings(changed) : []),
       ...Object.keys(same).map(
-        (name) => `${placeOf(named, name)} a member that has data keeps its ${name}`,
+        (name) => `${placeOf(named, name)} a member that already has data keeps its ${name}`,
       ),
     ],
   };
@@ -97,7 +97,7 @@ function checkPublished(node: NodePlan, plan: ClusterPlan): void {
   const { cloudConfigs, ...spec } = specOf(plan);
   const asked = { ...spec, cloudConfigs: { ...cloudConfigs, [node.role]: node.cloudConfig } };
   throw new ClusterError('E_CLOUD_CONFIG', message, {
-    remedies: [`${upCommand(asked, '--recreate')}  # loses its data`],
+    remedies: [`${upCommand(asked, '--recreate')}  # deletes its data`],
   });
 }
 

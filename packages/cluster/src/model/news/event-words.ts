@@ -15,10 +15,10 @@ export function titleOf(event: ClusterEvent): string {
       return `${event.node} was ${event.change}${event.role === 'central' ? ' as a member' : ''}`;
     case 'node':
       return event.state === 'running'
-        ? `${event.node} runs again`
+        ? `${event.node} is running again`
         : `${event.node} is ${event.state}`;
     case 'election':
-      return `${event.leader} leads, term ${event.term}`;
+      return `${event.leader} became leader, term ${event.term}`;
     case 'rollout':
       return sentence(event.text);
     default:

@@ -39,12 +39,12 @@ export function describeData({ origin, v3, v2, alarmsLeftOut }: BroughtFacts): s
     ...(v3 === undefined ? [] : [`${counted(v3.keys, 'key')} at revision ${v3.revision}`]),
     ...some(v3?.leases, 'lease'),
     ...some(v3?.users, 'user'),
-    ...some(v2?.keys, 'key', ' of the v2 API'),
-    ...some(v2?.users, 'user', ' of the v2 API'),
+    ...some(v2?.keys, 'key', ' in the v2 API'),
+    ...some(v2?.users, 'user', ' in the v2 API'),
   ];
   const guard = v3?.isGuarded === true ? '; clients need a password' : '';
   const lost =
-    alarmsLeftOut.length === 0 ? '' : `; left out: the alarm ${alarmsLeftOut.join(', ')}`;
+    alarmsLeftOut.length === 0 ? '' : `; not imported: the alarm ${alarmsLeftOut.join(', ')}`;
   const all = parts.length === 0 ? 'no keys' : parts.join(', ');
   return `${all}, from ${origin}${guard}${lost}`;
 }

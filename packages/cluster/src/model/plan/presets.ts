@@ -22,7 +22,7 @@ export const architectures: Readonly<Record<Preset, Architecture>> = {
     runtime: 'docker',
   },
   dev: { central: 3, workers: 0, fixed: {} },
-  easy: { central: 1, workers: 2, fixed: { central: 'a single machine keeps the data of etcd' } },
+  easy: { central: 1, workers: 2, fixed: { central: "a single machine stores etcd's data" } },
   production: usual,
 };
 
@@ -79,8 +79,8 @@ coreos:
 } as const;
 
 const laptop = `#cloud-config
-# One machine whose Docker engine a laptop uses. Port 2375 has no protection: whoever reaches it is root
-# of the machine.
+# A single machine that serves as the Docker host of a laptop. Port 2375 is not protected: anyone who can
+# reach it has root access to the machine.
 coreos:
   etcd2:
 ${alone}  units:
@@ -100,8 +100,8 @@ ${start('etcd2')}    - name: docker-tcp.socket
 `;
 
 const dev = `#cloud-config
-# All machines have this file. As many as the token was made for become members of etcd, the others
-# proxies. Each cluster needs a new token.
+# All machines use this file. The size of the discovery token decides how many become etcd members; the
+# rest become proxies. Each cluster needs a new token.
 coreos:
   etcd2:
     discovery: DISCOVERY_URL
@@ -109,14 +109,14 @@ ${member}${fleet()}`;
 
 const easy = {
   central: `#cloud-config
-# The only machine with the data of etcd. Boot it first.
+# The only machine that stores etcd's data. Boot it first.
 hostname: n1
 coreos:
   etcd2:
 ${alone}  units:
 ${start('etcd2')}`,
   worker: `#cloud-config
-# Any number of machines. Where no name service knows n1, write its address into the URL.
+# For any number of machines. If the name n1 does not resolve, put its address in the URL.
 coreos:
   etcd2:
     proxy: on
@@ -127,14 +127,14 @@ ${fleet()}`,
 
 const production = {
   central: `#cloud-config
-# Three or five machines keep the data of etcd and run services. Each cluster needs a new token, made for
-# that number.
+# Three or five machines store etcd's data and run services. Each cluster needs a new discovery token of
+# that size.
 coreos:
   etcd2:
     discovery: DISCOVERY_URL
 ${member}${fleet('role=central')}`,
   worker: `#cloud-config
-# Any number of machines, with the token of the central ones. They run jobs.
+# For any number of machines that run jobs. Use the same discovery token as the central machines.
 coreos:
   etcd2:
     proxy: on

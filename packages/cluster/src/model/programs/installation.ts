@@ -53,7 +53,7 @@ export function requirePrograms(from: string = import.meta.dirname): void {
   const missing = names.filter((name) => !isWhole(programs[name]));
   if (missing.length === 0) return;
   const top = findAbove(from, 'package-lock.json');
-  const message = `this installation of Corral is not whole: no ${missing.join(', no ')}`;
+  const message = `this installation of Corral is incomplete: missing ${missing.join(', ')}`;
   throw new ClusterError('E_INSTALLATION', `${message} in ${top ?? from}`, {
     details: { missing },
     remedies: [top === undefined ? 'install Corral again' : `cd ${shellWord(top)} && npm ci`],

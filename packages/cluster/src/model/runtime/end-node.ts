@@ -25,7 +25,7 @@ export async function endNode(
       await clock.sleep(lookMs, { signal: over.signal });
       const units = (await node.stopping()).join(' ');
       over.signal.throwIfAborted();
-      if (units !== told) tell(`${name} waits for ${units || 'its last programs'} to end`);
+      if (units !== told) tell(`${name} is waiting for ${units || 'its remaining processes'} to stop`);
       told = units;
     }
   };
@@ -38,11 +38,11 @@ export async function endNode(
 }
 
 function describeEnd(name: string, { killedUnits, isKilled }: NodeEnd): readonly string[] {
-  const lost = 'what was not written yet is lost';
+  const lost = 'data that it had not yet written is lost';
   return [
     ...killedUnits.map((unit) => {
-      return `${unit} of ${name} did not end in its time (TimeoutStopSec=), and was killed: ${lost}`;
+      return `${unit} on ${name} did not stop within its timeout (TimeoutStopSec=) and was killed: ${lost}`;
     }),
-    ...(isKilled ? [`${name} was killed before all of it had ended: ${lost}`] : []),
+    ...(isKilled ? [`${name} was killed before it had fully stopped: ${lost}`] : []),
   ];
 }

@@ -5,7 +5,7 @@ import type { ClusterStatus } from './status.js';
 type Alarmed = Pick<ClusterStatus, 'name' | 'alarms'>;
 
 const effects: Readonly<Record<string, string>> = {
-  NOSPACE: 'the store is full, and refuses v3 writes',
+  NOSPACE: 'the store is full and rejects v3 writes',
   CORRUPT: "a member's data is marked as corrupt",
 };
 
@@ -37,5 +37,5 @@ export function alarmAdvice(status: Alarmed): string {
   const first = alarmNames(status).includes('NOSPACE')
     ? 'delete the keys that you do not need'
     : 'replace the member that raised it';
-  return `To clear it, ${first}, then run (with authentication on, export ETCDCTL_USER=root:PASSWORD first):`;
+  return `To clear it, ${first}, then run (if authentication is enabled, export ETCDCTL_USER=root:PASSWORD first):`;
 }

@@ -11,14 +11,14 @@ const logLines = 3;
 /** The store of a node ended while it booted; `why` in a few words. */
 export async function startFailure(node: NodeHandle, why: string): Promise<ClusterError> {
   const { name } = node.plan;
-  return new ClusterError('E_FAILED', `etcd2 of ${name} does not start (${why})`, {
+  return new ClusterError('E_FAILED', `etcd2 on ${name} failed to start (${why})`, {
     details: { node: name, log: await node.lastLogLines(logLines) },
     remedies: [lookInside(node)],
   });
 }
 
 export function notPausable({ plan }: NodeHandle, state: NodeState): ClusterError {
-  const message = `${plan.name} is ${state}: only a node that runs can be paused`;
+  const message = `${plan.name} is ${state}: only a running node can be paused`;
   return new ClusterError('E_FAILED', message);
 }
 
@@ -29,7 +29,7 @@ export async function unitFailure(
   what: string,
 ): Promise<ClusterError> {
   const { name } = node.plan;
-  return new ClusterError('E_FAILED', `${unit} of ${name} ${what}`, {
+  return new ClusterError('E_FAILED', `${unit} on ${name} ${what}`, {
     details: { node: name, log: await node.lastLogLines(logLines, unit) },
     remedies: [lookInside(node)],
   });
@@ -63,17 +63,17 @@ async function findSlow(
     withStore.push(node);
     if (store?.state === 'active') continue;
     const reason = store?.reason ?? store?.state ?? 'it was never started';
-    return { node, why: `the store of ${node.plan.name} is not ready (${reason})` };
+    return { node, why: `the store on ${node.plan.name} is not ready (${reason})` };
   }
   for (const node of withStore) {
     const [url] = node.clientUrls;
     if (url === undefined || (await answers(url))) continue;
     return {
       node,
-      why: `the store of ${node.plan.name} runs, and gave no answer within a second at ${url}`,
+      why: `the store on ${node.plan.name} is running, but did not respond within a second at ${url}`,
     };
   }
-  return { node: withStore[0], why: 'all stores run and answer' };
+  return { node: withStore[0], why: 'all stores are running and responding' };
 }
 
 /**

@@ -177,7 +177,7 @@ function cuts(
 
 function slowness({ status }: Pick<QuorumView, 'status'>): Omit<MissingNode, 'node'> {
   return {
-    why: 'runs, but is slow to answer',
+    why: 'is running, but slow to answer',
     remedy: `corral wait --for ready${nameFlag(status.name)}`,
   };
 }
@@ -200,13 +200,13 @@ function reasonOf(
     };
   }
   if (node.raft === null && node.slowToAnswer !== true) {
-    return { why: 'runs, but its store does not answer', remedy: `corral logs ${node.name}${n}` };
+    return { why: 'is running, but its store is not responding', remedy: `corral logs ${node.name}${n}` };
   }
   const found = cuts(faults, node.name, reachable);
   const [first] = found;
   if (first === undefined) {
     if (node.raft === null) return slowness({ status });
-    return { why: 'runs, but follows nobody', remedy: `corral logs ${node.name}${n}` };
+    return { why: 'is running, but has no leader', remedy: `corral logs ${node.name}${n}` };
   }
   const ids = found.map(({ id }) => `#${id}`).join(' and ');
   return {

@@ -18,12 +18,12 @@ export function resolveTarget(status: ClusterStatus, target: string): NodeStatus
   );
   const meant = near === undefined ? '' : ` Did you mean ${near.name}?`;
   const hint = target.includes(',')
-    ? ' Here one node is named, not several.'
+    ? ' Specify a single node here.'
     : target === client
-      ? ' It stands for the programs of this machine, whose links alone can be broken.'
+      ? ' "client" means the applications on this machine, and is only valid in link faults.'
       : meant;
   const what = roles.includes(target)
-    ? `There is no ${target} in "${name}" now.`
+    ? `There is currently no ${target} in "${name}".`
     : `No node "${target}" in "${name}".`;
   throw new ClusterError(
     'E_UNKNOWN_NODE',
@@ -43,9 +43,9 @@ export function storesOf(
   return nodes.map(({ name, clientUrls: [url] }) => {
     if (url !== undefined) return { name, url };
     if (status.state !== 'stopped') {
-      throw new ClusterError('E_FAILED', `${name} has no store to ask`);
+      throw new ClusterError('E_FAILED', `${name} does not run a store`);
     }
-    throw new ClusterError('E_FAILED', `"${status.name}" is stopped: no store answers`, {
+    throw new ClusterError('E_FAILED', `"${status.name}" is stopped, so there is no member to connect to`, {
       remedies: [`corral start ${status.name}`],
     });
   });

@@ -35,13 +35,13 @@ export function unitStatus({ name, state, detail, reason, warnings }: UnitFacts)
       return as('skipped', reason ?? 'it cannot run here');
     case 'activating':
       return detail === 'restarting'
-        ? as('failed', reason ?? 'it ended and is started again')
+        ? as('failed', reason ?? 'it exited and is being restarted')
         : as('skipped', reason === undefined ? 'starting' : `starting: ${reason}`);
     case 'deactivating':
       return as('skipped', 'stopping');
     case 'inactive':
       return detail === 'done'
-        ? as('active', 'ran to its end')
+        ? as('active', 'completed')
         : as('skipped', reason ?? 'stopped');
     default:
       return as('skipped', reason ?? state);

@@ -43,9 +43,9 @@ function describeMembers(view: VerdictView): Verdict {
     case 'no-quorum': {
       const { words, isEnough, isEnoughWithSlow } = countReachable(view);
       const why = isEnough
-        ? 'an election is under way'
+        ? 'an election is in progress'
         : isEnoughWithSlow
-          ? 'nobody leads now'
+          ? 'there is currently no leader'
           : 'writes are impossible';
       return { title: 'NO QUORUM', words: `${words} · ${why}` };
     }
@@ -78,7 +78,7 @@ function describeDegraded({ status, faults }: VerdictView): Verdict {
   }
   const writes = hasQuorum(members)
     ? 'writes are possible'
-    : 'whether writes are possible is not known';
+    : 'unknown whether writes are possible';
   const others = members.filter(({ name }) => !slow.includes(name));
   const isAllElse =
     faults.length === 0 &&

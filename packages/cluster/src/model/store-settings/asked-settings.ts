@@ -83,29 +83,29 @@ export function checkSet(spec: ClusterSpec, commandWith: CommandWith): void {
   const { set = {}, store = 'corral' } = spec;
   for (const [name, value] of entriesOf(set)) {
     const judged = judgeSetting(name, value, store);
-    if (judged.kind === 'wrong') throw refusal([name, value], `it has to be ${judged.wanted}`);
+    if (judged.kind === 'wrong') throw refusal([name, value], `must be ${judged.wanted}`);
     if (judged.kind === 'own') {
-      throw refusal([name, value], 'members do not share it', ['set it in a cloud-config']);
+      throw refusal([name, value], 'this setting is different for each member', ['set it in a cloud-config']);
     }
     // The store would read an empty value as 2.3, which is not the default of a new cluster.
     if (variableOf(name) === defaultsVariable && value === '' && store === 'corral') {
-      throw refusal([name, value], 'it has to be 3.6 or 2.3', [
-        'name the version: --set defaults=3.6',
-        'leave it out when you create a cluster',
+      throw refusal([name, value], 'must be 3.6 or 2.3', [
+        'set a version: --set defaults=3.6',
+        'omit it when you create a cluster',
       ]);
     }
     // A cluster has it on unless its cloud-config decides.
     if (name === 'enable-v3' && value !== 'true' && store === 'corral') {
-      const why = 'it has to be true: only a cloud-config turns the v3 API off';
+      const why = 'must be true: the v3 API can only be disabled in a cloud-config';
       throw refusal([name, value], why, ['set it in a cloud-config']);
     }
     if (turnsV2Off([name, value]) && store === 'corral') {
       const why =
-        'a cluster always serves the v2 API: its boot, fleet, locksmith and flannel use it';
+        'a cluster always serves the v2 API, because the boot, fleet, locksmith and flannel use it';
       throw refusal([name, value], why, [
-        'leave it out',
-        'use a real etcd, where it works: --store etcd',
-        'run one member without v2 and without a cluster: etcd --data-dir DIRECTORY',
+        'omit it',
+        'use a real etcd, which supports it: --store etcd',
+        'run a standalone member without v2: etcd --data-dir DIRECTORY',
       ]);
     }
     if (judged.kind === 'unknown' && store === 'corral') {
@@ -154,7 +154,7 @@ export function inspectSettings(
   const members = nodes.filter(({ role }) => role === 'central');
   const warnings = entriesOf(set).flatMap(([name, value]) => {
     const why = whyIdle([name, value], members, spec);
-    return why === undefined ? [] : [{ text: `--set ${name}=${value} changes nothing: ${why}` }];
+    return why === undefined ? [] : [{ text: `--set ${name}=${value} has no effect: ${why}` }];
   });
   return [...warnings, ...members.flatMap((node) => inspectMember(node, set, store))];
 }
@@ -168,12 +168,12 @@ function whyIdle(
   const judged = judgeSetting(name, value, store);
   if (judged.kind === 'idle') return judged.why;
   if (name.startsWith('proxy-')) {
-    return "--set is for members, and only proxies read this. Set it in the workers' cloud-config";
+    return "--set applies to members, and only proxies read this setting. Set it in the workers' cloud-config";
   }
-  if (name === 'bump-revision' && from === undefined) return 'it applies to the data of --from';
+  if (name === 'bump-revision' && from === undefined) return 'it only applies to data imported with --from';
   const urls = nodes.map(nodeUrls).flatMap(({ client, peer }) => [...client, ...peer]);
   if (ofTls.test(name) && !urls.some((url) => url.startsWith('https:'))) {
-    return 'no member listens on an https URL. A cloud-config sets these';
+    return 'no member listens on an https URL. Set the URLs in a cloud-config';
   }
   return store === 'corral' && needsV3(name) && !servesV3({ nodes }) ? withoutV3 : undefined;
 }
@@ -190,32 +190,32 @@ function inspectMember(node: NodePlan, set: Settings, store: StoreKind): readonl
     const place = placeOf(node, variable);
     const setting = `${place} ${variable}=${value}`;
     if (asked[variable] !== undefined) {
-      return inFiles.has(variable) ? [{ text: `${setting} wins over --set` }] : [];
+      return inFiles.has(variable) ? [{ text: `${setting} overrides --set` }] : [];
     }
     const judged = judgeSetting(settingNamed(variable), value, store);
     switch (judged.kind) {
       case 'idle':
-        return [{ text: `${setting} changes nothing: ${judged.why}` }];
+        return [{ text: `${setting} has no effect: ${judged.why}` }];
       case 'unknown': {
         if (store === 'etcd') return [];
         const { nearest } = judged;
         const meant = nearest === undefined ? '' : `; did you mean ${variableOf(nearest)}?`;
-        return [{ text: `${setting} changes nothing: etcd has no such variable${meant}` }];
+        return [{ text: `${setting} has no effect: etcd has no such variable${meant}` }];
       }
       case 'wrong':
-        throw new ClusterError('E_CLOUD_CONFIG', `${setting}: it has to be ${judged.wanted}`);
+        throw new ClusterError('E_CLOUD_CONFIG', `${setting}: must be ${judged.wanted}`);
       case 'own':
         return [];
       case 'counts': {
         const isRead =
           store === 'etcd' || !needsV3(settingNamed(variable)) || servesV3({ nodes: [node] });
-        return isRead ? [] : [{ text: `${setting} changes nothing: ${withoutV3}` }];
+        return isRead ? [] : [{ text: `${setting} has no effect: ${withoutV3}` }];
       }
     }
   });
   const why = contradictionIn(new Map([...(storeVariables(node) ?? []), ...inFiles]));
   if (why === undefined) return warnings;
-  throw new ClusterError('E_CONFIG', `the store of ${node.name} would not start: ${why}`);
+  throw new ClusterError('E_CONFIG', `the store on ${node.name} would not start: ${why}`);
 }
 
 function variablesOf(set: Settings): Readonly<Record<string, string>> {

@@ -42,14 +42,14 @@ export function withFailover(node: NodePlan, failover: Failover): NodePlan {
 export function checkFailover({ failover, store }: ClusterSpec): void {
   if (failover === undefined) return;
   if (!failovers.includes(failover)) {
-    const message = `--failover ${failover as string}: there are ${failovers.join(', ')}`;
+    const message = `--failover ${failover as string}: must be one of ${failovers.join(', ')}`;
     throw new ClusterError('E_CONFIG', message);
   }
   if (failover === 'quick' && store === 'etcd') {
     const message =
-      '--failover quick is for the store of Corral: a real etcd always waits for its election time-out';
+      "--failover quick only works with Corral's etcd: a real etcd always waits for its election timeout";
     throw new ClusterError('E_CONFIG', message, {
-      remedies: ['leave out --failover', 'leave out --store etcd'],
+      remedies: ['omit --failover', 'omit --store etcd'],
     });
   }
 }

@@ -51,7 +51,7 @@ export function planMeeting(
   }
   if (url === '' && namesItselfAlone(first)) return { meeting: { by: 'file' }, warnings: [] };
   const why = whyNoWay(first, { url, list, nodes: central });
-  const instead = 'the nodes find each other by a token of this cluster';
+  const instead = "the nodes use this cluster's own discovery token instead";
   return { meeting: own, warnings: [{ text: `${why}: ${instead}` }] };
 }
 
@@ -105,7 +105,7 @@ function joinAsMember({ node, meeting, central, wanted, warnings }: Joining): vo
   const name = memberNameOf(node);
   if (!central.some((one) => one.name !== node.name && memberNameOf(one) === name)) return;
   wanted.set('ETCD_NAME', node.name);
-  const text = `every member would be called ${name}: each gets the name of its node`;
+  const text = `every member would be named ${name}: each uses the name of its node instead`;
   warnings.push({ text: `${placeOf(node, 'ETCD_NAME')} ${text}` });
 }
 
@@ -132,9 +132,9 @@ function joinAsWorker({ node, meeting, central, wanted, warnings }: Joining): vo
   // Nobody could have written the token of this cluster.
   if (isToken && central.every(isBuiltIn)) return;
   const why = isToken
-    ? `${placeOf(node, discovery)} names a token that the central nodes do not have`
+    ? `${placeOf(node, discovery)} has a different discovery token than the central nodes`
     : whyNoWay(node, { url, list, nodes: central });
-  warnings.push({ text: `${why}: it follows the central nodes of this cluster` });
+  warnings.push({ text: `${why}: the node connects to this cluster's central nodes instead` });
 }
 
 /** A node with a file of its user's gets no name. */
@@ -169,7 +169,7 @@ function keepAtHome({ node, wanted, warnings }: Joining): void {
       leadsTo(node, url, node) ? url : withHost(url, node.address),
     );
     wanted.set(name, [...new Set(mended)].join(','));
-    const text = `${strange.join(', ')} is not the address of the node: it tells the others its own`;
+    const text = `${strange.join(', ')} is not the node's address: the node advertises its own address instead`;
     warnings.push({ text: `${placeOf(node, name)} ${text}` });
   }
 }
@@ -182,22 +182,22 @@ function whyNoWay(
   const { url, list, nodes } = told;
   if (url !== '') return `${placeOf(node, discovery)} ${storeSettings(node).flaw ?? url}`;
   const place = placeOf(node, list === '' ? discovery : members);
-  if (list === '') return `${place} neither discovery nor initial-cluster reaches etcd2`;
+  if (list === '') return `${place} neither discovery nor initial-cluster is set for etcd2`;
   const strangers = strangersIn(
     membersOf(list).map((one) => one.url),
     nodes,
     node,
   );
   return strangers.length === 0
-    ? `${place} initial-cluster does not name each of the ${nodes.length} central nodes`
-    : `${place} initial-cluster names what is no node of this cluster (${strangers.join(', ')})`;
+    ? `${place} initial-cluster does not list all ${nodes.length} central nodes`
+    : `${place} initial-cluster lists hosts that are not nodes of this cluster (${strangers.join(', ')})`;
 }
 
 function warnOfService(node: NodePlan, url: string): readonly PlanWarning[] {
   const host = foreignService(url);
   if (host === undefined) return [];
-  const text = `asks ${host} for the other members, which is not of this cluster; without the line`;
-  return [{ text: `${placeOf(node, discovery)} ${text} its own discovery service is asked` }];
+  const text = `uses the external discovery service ${host}; remove the line`;
+  return [{ text: `${placeOf(node, discovery)} ${text} to use the cluster's own discovery service` }];
 }
 
 /** The list names every central node, by the name that its member has, and nobody else. */

@@ -13,7 +13,7 @@ const urlVariables = {
   ETCD_ADVERTISE_CLIENT_URLS: false,
   ETCD_INITIAL_ADVERTISE_PEER_URLS: false,
 } as const;
-const variables = '$private_ipv4 and $public_ipv4 stand for addresses of the node';
+const variables = "$private_ipv4 and $public_ipv4 are the variables for the node's addresses";
 
 /**
  * Before anything starts: etcd2 would refuse a mistake with the name of a variable that is in no file. Throws
@@ -35,17 +35,17 @@ type Mistake = { readonly why: string; readonly cure: Remedy };
 
 function mistakeIn(url: string, isOwn: boolean): Mistake | undefined {
   const [, scheme, address = url, path = ''] = /^(\w+):\/\/([^/]*)(.*)$/s.exec(url) ?? [];
-  if (scheme === undefined) return { why: 'has no scheme', cure: `write http://${url}` };
+  if (scheme === undefined) return { why: 'has no scheme', cure: `use http://${url}` };
   if (scheme !== 'http' && scheme !== 'https') {
-    return { why: `begins with ${scheme}://`, cure: 'etcd2 knows http:// and https://' };
+    return { why: `begins with ${scheme}://`, cure: 'etcd2 supports only http:// and https://' };
   }
-  if (path !== '') return { why: 'has a path', cure: `write ${scheme}://${address}` };
+  if (path !== '') return { why: 'has a path', cure: `use ${scheme}://${address}` };
   if (!isOwn) return undefined;
   const variable = /\$\w+/.exec(address)?.[0];
-  if (variable !== undefined) return { why: `names no variable by ${variable}`, cure: variables };
+  if (variable !== undefined) return { why: `contains the unknown variable ${variable}`, cure: variables };
   if (!/:\d+$/.test(address))
-    return { why: 'has no port', cure: `write ${url}:2379, or :2380 for peers` };
-  return URL.canParse(url) ? undefined : { why: 'is no URL', cure: `write ${scheme}://HOST:PORT` };
+    return { why: 'has no port', cure: `use ${url}:2379, or :2380 for peers` };
+  return URL.canParse(url) ? undefined : { why: 'is not a valid URL', cure: `use ${scheme}://HOST:PORT` };
 }
 
 type NodeUrls = { readonly client: readonly string[]; readonly peer: readonly string[] };

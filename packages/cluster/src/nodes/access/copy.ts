@@ -29,7 +29,7 @@ export async function packFiles(from: Place): Promise<Readable> {
 /** Unpacks a tar archive in a folder that is there. Throws ClusterError E_FAILED. */
 export async function unpackFiles(archive: Readable, to: Place): Promise<void> {
   if ((await to.side.kindOf(to.path, { follow: true })) !== 'folder') {
-    throw failed(`${nameOf(to)} is no folder: an archive is unpacked in one`);
+    throw failed(`${nameOf(to)} is not a directory: an archive can only be extracted into a directory`);
   }
   await to.side.unpack(to.path, archive);
 }
@@ -42,16 +42,16 @@ async function archiveFor(
   const there = await to.side.kindOf(to.path, { follow: true });
   if (there === 'folder') return { target: to, stream: await from.side.pack(folder, own) };
   if (there !== undefined && isFolder) {
-    throw failed(`${nameOf(to)} is no folder: the folder ${nameOf(from)} cannot replace it`);
+    throw failed(`${nameOf(to)} is not a directory: cannot overwrite it with the directory ${nameOf(from)}`);
   }
   const parent = { side: to.side, path: posix.dirname(withoutEnd(to.path)) };
   if ((await parent.side.kindOf(parent.path, { follow: true })) !== 'folder') {
-    throw failed(`there is no folder ${nameOf(parent)}`);
+    throw failed(`no such directory: ${nameOf(parent)}`);
   }
   if (isFolder) {
     return { target: to, stream: await from.side.pack(posix.join(folder, own), '.') };
   }
-  if (to.path.endsWith('/')) throw failed(`there is no folder ${nameOf(to)}`);
+  if (to.path.endsWith('/')) throw failed(`no such directory: ${nameOf(to)}`);
   const stream = await from.side.pack(folder, own);
   const name = posix.basename(to.path);
   return { target: parent, stream: mapArchive(stream, (header) => ({ ...header, name })) };
@@ -65,8 +65,8 @@ async function inspect(
   // A slash at the end asks for a folder, be it behind a link.
   const follow = /\/\.?$/.test(from.path);
   const kind = await from.side.kindOf(path, { follow });
-  if (kind === undefined) throw failed(`there is no ${nameOf(from)}`);
-  if (follow && kind !== 'folder') throw failed(`${nameOf({ ...from, path })} is no folder`);
+  if (kind === undefined) throw failed(`no such file or directory: ${nameOf(from)}`);
+  if (follow && kind !== 'folder') throw failed(`${nameOf({ ...from, path })} is not a directory`);
   const isContent = path === '/' || from.path.endsWith('/.');
   return isContent
     ? { folder: path, name: '.', isFolder: true }

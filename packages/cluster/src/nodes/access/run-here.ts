@@ -96,7 +96,7 @@ export function programError(file: string, where: string, error: Error): Cluster
 }
 
 export function missingProgram(file: string, where: string, cause?: Error): ClusterError {
-  const message = `there is no program ${file} ${where}`;
+  const message = `command ${file} not found ${where}`;
   return new ClusterError('E_PROGRAM_MISSING', message, { cause });
 }
 
@@ -112,7 +112,7 @@ export function unfitProgram(
 /** Nothing can be run on a node that is down or paused. */
 export function notRunning({ name, state }: NodeStatus, cluster: string): ClusterError {
   const start = `corral node start ${name}${nameFlag(cluster)}` as const;
-  return new ClusterError('E_FAILED', `${name} is ${state}: nothing can be run on it`, {
+  return new ClusterError('E_FAILED', `${name} is ${state}: cannot run commands on it`, {
     remedies: state === 'stopped' ? [start, `corral start ${cluster}`] : [start],
   });
 }

@@ -68,5 +68,5 @@ async function* watched(
 
 function unreadable(error: unknown): never {
   if (error instanceof ClusterError) throw error;
-  throw new ClusterError('E_FAILED', `this is no tar archive: ${errorMessage(error)}`);
+  throw new ClusterError('E_FAILED', `not a valid tar archive: ${errorMessage(error)}`);
 }

@@ -63,7 +63,7 @@ export function tarFailure(
 ): ClusterError | undefined {
   if (exitCode === 0 || (direction === 'pack' && exitCode === changedMeanwhile)) return undefined;
   const line = said.trim().split('\n')[0] ?? '';
-  const why = line === '' ? `tar ended with ${exitCode}` : line;
+  const why = line === '' ? `tar exited with ${exitCode}` : line;
   const verb = direction === 'pack' ? 'read' : 'write';
   return new ClusterError('E_FAILED', `cannot ${verb} ${what}: ${why}`);
 }
@@ -106,7 +106,7 @@ function checked(archive: Readable, root: string, folder: string, prefix: string
     for (let parent = dirname(path); parent.length > folder.length; parent = dirname(parent)) {
       if (!isLink(parent) || !leadsOut(root, parent)) continue;
       const link = `${prefix}/${relative(root, parent)}`;
-      const message = `cannot write ${prefix}/${relative(root, path)}: ${link} is a link that leads out of the node`;
+      const message = `cannot write ${prefix}/${relative(root, path)}: ${link} is a symlink that points outside the node`;
       throw new ClusterError('E_FAILED', message);
     }
     if (header.type === 'directory' && isLink(path)) replaced.push(path);

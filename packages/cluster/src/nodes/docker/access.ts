@@ -106,7 +106,7 @@ export class DockerAccess implements NodeAccess {
   }
 
   async dockerHost(): Promise<string> {
-    const why = 'it has no Docker engine that listens there';
+    const why = 'the node has no Docker daemon listening on it';
     return `tcp://127.0.0.1:${await this.#published(enginePort, why)}`;
   }
 
@@ -121,7 +121,7 @@ export class DockerAccess implements NodeAccess {
     const [binding] = ports[`${port}/tcp`] ?? [];
     if (binding !== undefined) return Number(binding.HostPort);
     const opens =
-      port === enginePort ? ([`give it a socket unit that listens on ${enginePort}`] as const) : [];
+      port === enginePort ? ([`add a socket unit that listens on ${enginePort} to the node's cloud-config`] as const) : [];
     throw new ClusterError(
       'E_NODE_LACKS',
       `port ${port} of ${node.name} is not published: ${why}`,
@@ -152,7 +152,7 @@ export class DockerAccess implements NodeAccess {
       if (error instanceof ClusterError) throw error;
       throw new ClusterError(
         'E_FAILED',
-        `nothing can be run on ${node.name}: ${engineMessage(error)}`,
+        `cannot run commands on ${node.name}: ${engineMessage(error)}`,
         { cause: error, remedies: [`corral node inspect ${node.name}${nameFlag(plan.name)}`] },
       );
     }

@@ -53,9 +53,8 @@ export async function dockerPreflight(engine: Engine, plan: ClusterPlan): Promis
   if (free !== undefined && free < freeBytesMin) {
     throw new ClusterError(
       'E_DISK_LOW',
-      `${Math.round(free / 1048576)} MiB free where the engine keeps containers (${root}), ` +
-        `${freeBytesMin / 1048576} MiB wanted`,
-      { remedies: ['corral gc  # removes what old clusters left', 'docker system df'] },
+      `only ${Math.round(free / 1048576)} MiB free in Docker's data ` + `directory (${root}), ${freeBytesMin / 1048576} MiB required`,
+      { remedies: ['corral gc  # removes leftovers of old clusters', 'docker system df'] },
     );
   }
   const space = free === undefined ? '' : ` · ${Math.round(free / 2 ** 30)} GiB free`;

@@ -121,7 +121,7 @@ export class DockerDiscovery {
       if (state?.Running !== true || state.Restarting) throw await this.#died();
       return undefined;
     };
-    const what = 'the discovery service to answer';
+    const what = 'the discovery service to respond';
     await poll(answers, { clock, what, timeoutMs: bootLimitMs, intervalMs: 20 });
   }
 
@@ -133,7 +133,7 @@ export class DockerDiscovery {
       .toString('utf8')
       .split('\n')
       .map((line) => line.replace(/^[^]{7}./, ''));
-    return new ClusterError('E_FAILED', 'the discovery service ended when it was started', {
+    return new ClusterError('E_FAILED', 'the discovery service exited during startup', {
       details: { container: this.containerName, log: lines.filter((line) => line !== '') },
       remedies: [`docker logs ${this.containerName}`],
     });
@@ -155,7 +155,7 @@ export class DockerDiscovery {
       return await this.#options.engine.docker.getContainer(this.containerName).inspect();
     } catch (error) {
       if (statusOf(error) === 404) return undefined;
-      throw discoveryError('looked at', error);
+      throw discoveryError('inspected', error);
     }
   }
 

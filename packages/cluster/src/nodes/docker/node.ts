@@ -156,7 +156,7 @@ export class DockerNode implements NodeHandle {
       this.#units.keep(result.stdout);
       return;
     }
-    throw await unitFailure(this, unit, `does not come up (${result.stderr.trim()})`);
+    throw await unitFailure(this, unit, `failed to start (${result.stderr.trim()})`);
   }
 
   /** Resolves when no container is being made for it. One that starts is not waited for. */
@@ -312,7 +312,7 @@ export class DockerNode implements NodeHandle {
     await this.#restartBy('no');
     await changeImage(this.#place, (name) => this.#maker.make(name, image)).catch(
       (error: unknown) => {
-        throw this.#failed('given another image', error);
+        throw this.#failed('switched to another image', error);
       },
     );
   }
@@ -330,7 +330,7 @@ export class DockerNode implements NodeHandle {
 
   /** Off on purpose it stays off, also over a restart of the engine. */
   async #restartBy(policy: 'no' | 'on-failure'): Promise<void> {
-    await this.#end('told when to start', () =>
+    await this.#end('given a restart policy', () =>
       this.#container.update({ RestartPolicy: { Name: policy } }),
     );
   }
@@ -347,7 +347,7 @@ export class DockerNode implements NodeHandle {
         await this.settle();
         return this.#look(true);
       }
-      throw this.#failed('looked at', error);
+      throw this.#failed('inspected', error);
     }
   }
 
@@ -392,7 +392,7 @@ export class DockerNode implements NodeHandle {
       throw endedAtBoot(name, this.containerName, facts?.State.ExitCode);
     }
     const why = ready instanceof Error ? ready.message : `${result.stdout}${result.stderr}`.trim();
-    throw new ClusterError('E_FAILED', `${name} does not come up: ${why}`, {
+    throw new ClusterError('E_FAILED', `${name} failed to boot: ${why}`, {
       details: { node: name, log: why.split('\n').slice(-5) },
       remedies: [lookInside(this)],
     });
@@ -407,29 +407,29 @@ export class DockerNode implements NodeHandle {
 /** A new one in its place would vote for the second time, with an empty log. */
 function containerGone(node: NodePlan, plan: ClusterPlan): ClusterError {
   const { name } = node;
-  return new ClusterError('E_FAILED', `the container of ${name} is gone, and its data with it`, {
+  return new ClusterError('E_FAILED', `the container of ${name} no longer exists, so its data is lost`, {
     details: { node: name },
     remedies: [
-      `${replaceNode(node, plan.name)}  # a new one takes its place`,
-      `${upCommand(specOf(plan), '--recreate')}  # begins anew`,
+      `${replaceNode(node, plan.name)}  # replaces it with a new node`,
+      `${upCommand(specOf(plan), '--recreate')}  # recreates the cluster`,
     ],
   });
 }
 
 function imageInUse({ plan, cluster }: NodeHandle): ClusterError {
   const { name } = plan;
-  return new ClusterError('E_FAILED', `${name} runs: only a node that is down gets another image`, {
+  return new ClusterError('E_FAILED', `${name} is running: stop it before changing its image`, {
     details: { node: name },
     remedies: [`corral node stop ${name}${nameFlag(cluster)}`],
   });
 }
 
 function endedAtBoot(name: string, container: string, code = -1): ClusterError {
-  return new ClusterError('E_FAILED', `${name} ended while it booted (exit code ${code})`, {
+  return new ClusterError('E_FAILED', `${name} exited during boot (exit code ${code})`, {
     details: { node: name, container },
     remedies: [
       `docker logs ${container}`,
-      'use an engine that gives the capability SYS_ADMIN and private cgroup namespaces',
+      'use a container engine that allows the SYS_ADMIN capability and private cgroup namespaces',
       withoutEngine,
     ],
   });

@@ -38,8 +38,8 @@ export class DockerProvider implements ClusterProvider {
       const isWhole = (await namesOnEngine(engine, key.home)).whole.includes(spec.name);
       throw new ClusterError(
         'E_CLUSTER_EXISTS',
-        `"${spec.name}" has no folder, but still has something on the Docker engine`,
-        { remedies: [isWhole ? 'corral ls  # finds it again' : 'corral gc  # removes it'] },
+        `"${spec.name}" has no state directory, but still has Docker resources`,
+        { remedies: [isWhole ? 'corral ls  # recovers the cluster' : 'corral gc  # removes them'] },
       );
     }
     return chooseDockerPlan(engine, key.home, spec, readPlans(home), etcd);
@@ -105,8 +105,7 @@ export class DockerProvider implements ClusterProvider {
       if (engine.isLocal) return engine;
       throw new ClusterError(
         'E_UNSUPPORTED_SYSTEM',
-        `the Docker engine ${engine.address} is on another machine: the ports of nodes are ` +
-          'published on its loopback address, which cannot be reached from here',
+        `the Docker daemon at ${engine.address} is on another machine: node ports are published ` + "on that machine's loopback address, which cannot be reached from here",
         { remedies: ['use Corral on that machine', withoutEngine] },
       );
     });

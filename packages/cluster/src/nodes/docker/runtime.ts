@@ -211,7 +211,7 @@ export class DockerRuntime implements NodeRuntime {
     const { engine, key, clock, logger } = this.#options;
     const openDoor = (node: string, isUp: boolean): void => {
       this.#doors.setUp(node, isUp).catch((error: unknown) => {
-        logger.warn('the address of a node for clients cannot be opened', {
+        logger.warn('cannot open the client proxy of a node', {
           node,
           error: errorMessage(error),
         });
@@ -220,7 +220,7 @@ export class DockerRuntime implements NodeRuntime {
     const onStart = (node: string): void => {
       openDoor(node, true);
       this.#links.applyAgain(node).catch((error: unknown) => {
-        logger.warn('the links of a node that came up cannot be set', {
+        logger.warn('cannot apply the link rules of a restarted node', {
           node,
           error: errorMessage(error),
         });
@@ -230,7 +230,7 @@ export class DockerRuntime implements NodeRuntime {
     const onBack = (): void => {
       for (const [node, handle] of this.#nodes) {
         handle.comeBack().catch((error: unknown) => {
-          logger.warn('a node that ended with the engine cannot be started', {
+          logger.warn('cannot restart a node that stopped with the Docker daemon', {
             node,
             error: errorMessage(error),
           });
@@ -262,7 +262,7 @@ export class DockerRuntime implements NodeRuntime {
     const { engine, image } = this.#options;
     const found = image ?? (await findNodeImage(engine));
     if (found !== undefined) return found;
-    throw new ClusterError('E_IMAGE_MISSING', 'the image of the nodes is not on this machine', {
+    throw new ClusterError('E_IMAGE_MISSING', 'the node image is not on this machine', {
       remedies: ['corral image build node', 'corral image load FILE.tar'],
     });
   }

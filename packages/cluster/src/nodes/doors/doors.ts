@@ -66,7 +66,7 @@ export class Doors implements ClientSide, RequestFailures {
     if (this.#ports.length > 0) return;
     this.#route = route;
     await this.#tell({ kind: 'ports', ports }).catch((error: unknown) => {
-      throw new ClusterError('E_PORT_TAKEN', `cannot serve --port: ${errorMessage(error)}`);
+      throw new ClusterError('E_PORT_TAKEN', `cannot listen on --port: ${errorMessage(error)}`);
     });
     this.#ports = ports;
   }
@@ -105,7 +105,7 @@ export class Doors implements ClientSide, RequestFailures {
 
   async watch(killLeader: KillLeader): Promise<void> {
     if (!this.#plan.nodes.some(({ name }) => this.#planOf(name) !== undefined)) {
-      const message = 'no request can fail: programs reach the stores without Corral in between';
+      const message = 'cannot inject a request fault: clients connect to the members directly, without a client proxy';
       throw new ClusterError('E_FAULT_UNAVAILABLE', message);
     }
     this.#killLeader = killLeader;
@@ -172,11 +172,11 @@ export class Doors implements ClientSide, RequestFailures {
       else waiting?.reject(new Error(error));
     });
     thread.on('error', (error) => {
-      this.#logger.error('the addresses for clients ended', { error: errorMessage(error) });
+      this.#logger.error('the client proxies failed', { error: errorMessage(error) });
     });
     thread.on('exit', () => {
       this.#thread = undefined;
-      for (const { reject } of this.#waiting.values()) reject(new Error('the doors ended'));
+      for (const { reject } of this.#waiting.values()) reject(new Error('the client proxies stopped'));
       this.#waiting.clear();
       // One that cannot even start is not tried again.
       if (!hasAnswered) return;
@@ -203,5 +203,5 @@ function nodeOf({ from, to }: LinkName): string {
 }
 
 function noDoor(node: string): string {
-  return `${node} has no address between clients and its store that could be broken`;
+  return `${node} has no client proxy, so faults cannot be injected between it and clients`;
 }

@@ -4,7 +4,7 @@ import type { FailureOrder, FailureOutcome } from '../../model/runtime/request-f
 
 export type FailsNext = Pick<LinkWitness, 'failNext'>;
 
-const undone = 'it was undone before its request came';
+const undone = 'the fault was healed before a matching request arrived';
 
 export class WaitingFailures {
   /** Each ends the wait of one failure. */

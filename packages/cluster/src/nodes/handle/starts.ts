@@ -62,7 +62,7 @@ export class Starts {
   }
 
   #unwanted(): ClusterError {
-    const message = `${this.#node.plan.name} was ${this.#how} while it started`;
+    const message = `${this.#node.plan.name} was ${this.#how} while it was starting`;
     return new ClusterError('E_FAILED', message, {
       remedies: [startAgain(this.#node)],
     });

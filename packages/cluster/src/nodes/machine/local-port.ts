@@ -27,20 +27,20 @@ export function localPortError(port: number, cause: unknown): ClusterError {
   if (systemErrorCode(cause) !== 'EADDRINUSE') {
     return new ClusterError('E_PORT_TAKEN', `cannot use port ${port}: ${errorMessage(cause)}`, {
       cause,
-      remedies: ['use a port from 1024 on with --port'],
+      remedies: ['use port 1024 or higher with --port'],
     });
   }
   const holder = findHolder('127.0.0.1', port) ?? findHolder('::1', port);
-  const who = holder === undefined ? 'another program' : `"${holder.name}", pid ${holder.pid}`;
+  const who = holder === undefined ? 'another process' : `"${holder.name}", pid ${holder.pid}`;
   return new ClusterError(
     'E_PORT_TAKEN',
-    `port ${port} of localhost is in use by ${who}. It may be your own etcd, and test suites delete keys, sometimes all of them`,
+    `localhost port ${port} is in use by ${who}. Corral does not connect to it: it may be ` + 'your own etcd, and test suites delete keys, sometimes all of them',
     {
       cause,
       details: { port, pid: holder?.pid },
       remedies: [
         holder === undefined ? 'free the port' : `stop pid ${holder.pid}`,
-        'use another port with --port; a stopped cluster takes it by corral up NAME --port N',
+        'use another port with --port; for a stopped cluster, run corral up NAME --port N',
       ],
     },
   );

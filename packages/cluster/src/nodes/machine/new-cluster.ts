@@ -42,11 +42,11 @@ export async function freePort(seed: string, used: Set<number>): Promise<number>
   }
   throw new ClusterError(
     'E_PORT_TAKEN',
-    `no port of 127.0.0.1 from ${portMin} to ${portMax} is free`,
+    `no free port on 127.0.0.1 between ${portMin} and ${portMax}`,
     {
       remedies: [
-        'corral ls  # shows which clusters have some',
-        'ss -ltn  # shows who has the others',
+        'corral ls  # shows the clusters, which use some of these ports',
+        'ss -ltn  # shows all ports in use',
       ],
     },
   );

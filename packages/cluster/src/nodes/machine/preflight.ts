@@ -40,17 +40,17 @@ export async function preflight(
   if (system.platform !== 'linux') {
     throw new ClusterError(
       'E_UNSUPPORTED_SYSTEM',
-      `plain processes as nodes need Linux (or WSL2); this is ${system.platform}`,
+      `process nodes need Linux (or WSL2); this is ${system.platform}`,
     );
   }
   const free = system.freeBytes(home);
   if (free < freeBytesMin) {
     throw new ClusterError(
       'E_DISK_LOW',
-      `${Math.round(free / 1048576)} MiB free where clusters live (${home}), ${freeBytesMin / 1048576} MiB wanted`,
+      `only ${Math.round(free / 1048576)} MiB free in the directory for ` + `clusters (${home}), ${freeBytesMin / 1048576} MiB required`,
       {
         remedies: [
-          'corral gc  # removes what old clusters left',
+          'corral gc  # removes leftovers of old clusters',
           `CORRAL_HOME=ELSEWHERE ${upCommand(specOf(plan))}`,
         ],
       },
@@ -83,7 +83,7 @@ export async function requireFree(host: string, port: number): Promise<void> {
   const obstacle = await findObstacle(host, port);
   if (obstacle === undefined) return;
   const { error, holder } = obstacle;
-  const who = holder === undefined ? error.message : `held by "${holder.name}", pid ${holder.pid}`;
+  const who = holder === undefined ? error.message : `in use by "${holder.name}", pid ${holder.pid}`;
   throw new ClusterError(
     'E_PORT_TAKEN',
     `the cluster's discovery service needs ${host}:${port}: ${who}`,
@@ -100,19 +100,19 @@ async function tryListen(host: string, port: number, then: string): Promise<void
   const { error, holder } = obstacle;
   if (systemErrorCode(error) === 'EACCES') {
     throw new ClusterError('E_PORT_TAKEN', `port ${port} needs root: ${error.message}${then}`, {
-      remedies: ['use a port from 1024 on in the cloud-config'],
+      remedies: ['use port 1024 or higher in the cloud-config'],
     });
   }
   if (systemErrorCode(error) === 'EADDRNOTAVAIL') {
-    throw new ClusterError('E_CONFIG', `${host} is no address of this machine${then}`, {
+    throw new ClusterError('E_CONFIG', `${host} is not an address of this machine${then}`, {
       details: { host, port },
       remedies: ['use $private_ipv4 or 0.0.0.0 in the cloud-config'],
     });
   }
-  const who = holder === undefined ? 'another program' : `"${holder.name}", pid ${holder.pid}`;
+  const who = holder === undefined ? 'another process' : `"${holder.name}", pid ${holder.pid}`;
   throw new ClusterError(
     'E_PORT_TAKEN',
-    `Port ${port} is held by ${who}: it blocks ${host}:${port}${then}`,
+    `Port ${port} is in use by ${who}: cannot listen on ${host}:${port}${then}`,
     {
       details: { host, port, pid: holder?.pid },
       remedies: [

@@ -25,13 +25,13 @@ export async function findEtcd(spec: ClusterSpec, { PATH }: Environment): Promis
     unfit.push(`${file} ${found}`);
   }
   const { major, minor } = oldest;
-  const there = unfit.length === 0 ? 'there is none on PATH' : unfit.join(', ');
-  const message = `--store etcd needs a real etcd of this machine, ${major}.${minor} or later: ${there}`;
+  const there = unfit.length === 0 ? 'none was found on PATH' : unfit.join(', ');
+  const message = `--store etcd needs a real etcd, ${major}.${minor} or later, on this machine: ${there}`;
   throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
     remedies: [
       'sudo apt-get install etcd-server  # on Debian and Ubuntu',
-      `PATH=/FOLDER/OF/ETCD:$PATH ${upCommand(spec)}  # takes one from elsewhere`,
-      `${upCommand({ ...spec, store: undefined })}  # with Corral's own store`,
+      `PATH=/PATH/TO/ETCD:$PATH ${upCommand(spec)}  # uses an etcd from another directory`,
+      `${upCommand({ ...spec, store: undefined })}  # uses Corral's etcd`,
     ],
   });
 }
@@ -50,9 +50,9 @@ export function requireEtcd({ name, etcd }: Pick<ClusterPlan, 'name' | 'etcd'>):
   try {
     accessSync(etcd.file, constants.X_OK);
   } catch {
-    const message = `"${name}" runs ${describeEtcd(etcd)}, and there is no such program any more`;
+    const message = `"${name}" runs ${describeEtcd(etcd)}, but that binary is missing or not executable`;
     throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
-      remedies: [`put an etcd ${etcd.version} or later, or a link to one, at ${etcd.file}`],
+      remedies: [`put etcd ${etcd.version} or later, or a symlink to it, at ${etcd.file}`],
     });
   }
 }
@@ -73,9 +73,9 @@ async function inspectEtcd(file: string): Promise<RealEtcd | string> {
   }
   const [, version = '', major = '', minor = ''] =
     /^etcd Version: ((\d+)\.(\d+)\.\S+)/m.exec(said) ?? [];
-  if (version === '') return 'is no etcd';
+  if (version === '') return 'is not etcd';
   // Ours says that no Go has built it.
-  if (!/^Go Version: go\d/m.test(said)) return "is Corral's own";
+  if (!/^Go Version: go\d/m.test(said)) return "is Corral's etcd";
   const isNew =
     Number(major) > oldest.major ||
     (Number(major) === oldest.major && Number(minor) >= oldest.minor);

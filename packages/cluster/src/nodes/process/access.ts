@@ -85,7 +85,7 @@ export class ProcessAccess implements NodeAccess {
   ssh(): Promise<SshTarget> {
     const { plan } = this.#options;
     return Promise.reject(
-      new ClusterError('E_NODE_LACKS', 'nodes that are plain processes have no sshd', {
+      new ClusterError('E_NODE_LACKS', 'process nodes have no sshd', {
         remedies: [`corral shell ${this.node}${nameFlag(plan.name)}`],
       }),
     );
@@ -95,8 +95,8 @@ export class ProcessAccess implements NodeAccess {
     return Promise.reject(
       new ClusterError(
         'E_NODE_LACKS',
-        `${this.node} has no Docker engine: nodes that are plain processes have none of their own`,
-        { remedies: ['corral up OTHER-NAME --runtime docker  # boots nodes that can have one'] },
+        `${this.node} has no Docker daemon: process nodes cannot run one`,
+        { remedies: ['corral up OTHER-NAME --runtime docker  # boots container nodes, which can'] },
       ),
     );
   }
@@ -161,7 +161,7 @@ export class ProcessAccess implements NodeAccess {
     } catch (error) {
       // A script reads what its program says, and nothing else.
       if ('isTTY' in stderr && stderr.isTTY === true) {
-        stderr.write(`these are this machine's files, not those of ${node.name}: `);
+        stderr.write(`you see the host's files, not those of ${node.name}: `);
         stderr.write(`${errorMessage(error)}\n`);
       }
       return undefined;

@@ -196,13 +196,13 @@ export class ProcessNode implements NodeHandle {
     if (this.#state !== 'running' || supervisor === undefined) {
       throw await unitFailure(this, unit, `cannot be restarted: the node is ${this.#state}`);
     }
-    if (this.#unit(unit) === undefined) throw await unitFailure(this, unit, 'is not there');
+    if (this.#unit(unit) === undefined) throw await unitFailure(this, unit, 'does not exist');
     supervisor.resetFailed(unit);
     if (end === 'kill') await supervisor.kill(unit);
     const result = await supervisor.restart(unit);
     if (result === 'done') return;
     const why = this.#unit(unit)?.reason ?? result;
-    throw await unitFailure(this, unit, `does not come up (${why})`);
+    throw await unitFailure(this, unit, `failed to start (${why})`);
   }
 
   hasInstalled(): boolean {
@@ -300,7 +300,7 @@ export class ProcessNode implements NodeHandle {
       logs: logsIn(this.#options.logFolder),
       power: {
         reboot: () => this.#begin('reboots', () => this.reboot()),
-        turnOff: () => this.#begin('is turned off', () => this.stop()),
+        turnOff: () => this.#begin('powers off', () => this.stop()),
       },
     };
     const path = controlSocketOf(this.#root);
@@ -319,7 +319,7 @@ export class ProcessNode implements NodeHandle {
   #begin(what: string, act: () => Promise<unknown>): Promise<void> {
     const { node, clock, logger, onOrder } = this.#options;
     onOrder();
-    logger.info(`the node ${what} by a program of its own`, { node: node.name });
+    logger.info(`the node ${what} at the request of one of its processes`, { node: node.name });
     clock.setTimer(0, () => {
       act().catch((error: unknown) => {
         logger.warn(errorMessage(error), { node: node.name });

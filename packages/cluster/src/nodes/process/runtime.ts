@@ -73,8 +73,7 @@ export class ProcessRuntime implements NodeRuntime {
     const { reason } = this.#refusals;
     if (reason === undefined) return [];
     return [
-      "units are not isolated from this machine: programs of the node's own folder run with your rights, " +
-        `and units that need other programs are skipped; ${reason}`,
+      "units are not isolated from this machine: executables in the node's directory run with " + `your permissions, and units that need other executables are skipped; ${reason}`,
     ];
   }
 
@@ -103,7 +102,7 @@ export class ProcessRuntime implements NodeRuntime {
           this.#links.setUp(node.name, what, up),
           ...(what === 'store' ? [this.#doors.setUp(node.name, up)] : []),
         ]).catch((error: unknown) => {
-          logger.error('a link cannot be opened', { node: node.name, error: errorMessage(error) });
+          logger.error('cannot open a link', { node: node.name, error: errorMessage(error) });
         });
       },
     });
@@ -160,7 +159,7 @@ export class ProcessRuntime implements NodeRuntime {
   #placeDoors(plan: ClusterPlan): void {
     this.#doors.setPlan(plan).catch((error: unknown) => {
       const { logger } = this.#options;
-      logger.error('no addresses for clients', { error: errorMessage(error) });
+      logger.error('cannot open the client proxies', { error: errorMessage(error) });
     });
   }
 

@@ -104,7 +104,7 @@ describe('a component', () => {
     const failure = await buildComponent(store, folder).catch((error: unknown) => error);
 
     expect(failure).toMatchObject({ code: 'E_DEV_BUILD', exitCode: 1 });
-    expect(String(failure)).toContain('kv-raft does not build: packages/kit/src/greeting.ts:');
+    expect(String(failure)).toContain('kv-raft failed to build: packages/kit/src/greeting.ts:');
     expect(failure).toMatchObject({
       details: {
         problems: [
@@ -157,7 +157,7 @@ describe('the components of this repository', () => {
 
   it('are listed to who asks for another one', () => {
     expect(() => findComponent('clock')).toThrow(
-      /no component "clock"\. Components: kv-raft \(etcd2, proxy, raft, store\), flanneld/,
+      /unknown component "clock"\. Components: kv-raft \(etcd2, proxy, raft, store\), flanneld/,
     );
   });
 });
@@ -167,7 +167,7 @@ describe('a working tree', () => {
     const { folder } = smallTree();
 
     expect(findTree(join(folder, 'packages/kit/src'))).toBe(folder);
-    expect(() => findTree(join(folder, '..'))).toThrow(/no working tree of Corral at/);
+    expect(() => findTree(join(folder, '..'))).toThrow(/is not inside a Corral working tree/);
     expect(() => findTree('/nowhere')).toThrow(expect.objectContaining({ code: 'E_DEV_TREE' }));
   });
 });

@@ -68,7 +68,7 @@ describe('a unit of fleet', () => {
 
     expect(isInState(unit, 'running')).toBe(false);
     expect(describeUnit(unit)).toBe(
-      'web.service is on no node: w1, where it was, is killed. It moves once fleet has noticed',
+      'web.service is not on any node: its node w1 is killed. fleet will reschedule it once it detects this',
     );
     expect(fleetStatus(snapshotOf(undefined), killed).nodes).toEqual(['n1']);
   });

@@ -243,7 +243,7 @@ describe('a controller', () => {
     node.release(endedWell);
     await reboot;
 
-    expect(said).toEqual(['n1 waits for db.service to end']);
+    expect(said).toEqual(['n1 is waiting for db.service to stop']);
     expect(node.state).toBe('running');
   });
 

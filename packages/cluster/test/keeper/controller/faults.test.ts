@@ -168,7 +168,7 @@ describe('a fault', () => {
     await clock.advance(1_000);
 
     expect(log.lines.map(({ message, fields }) => [message, fields['error']])).toEqual([
-      ['a fault did not heal by itself', 'no such program'],
+      ['failed to heal a fault automatically', 'no such program'],
     ]);
     expect(faults.wordsOf('n1')).toEqual(['kill']);
     runtime.nodes.get('n1')!.startError = undefined;
@@ -301,7 +301,7 @@ describe('faults on links', () => {
 
     await expect(
       faults.inject({ kind: 'cut', links: [{ from: 'n1', to: 'n2' }] }, 0),
-    ).rejects.toThrow('n1:n2 still passes: the fault has no effect');
+    ).rejects.toThrow('the fault had no effect: traffic still passes on n1:n2');
 
     expect(faults.list()).toEqual([]);
     expect(rule('n1>n2')?.cut).toBe(false);

@@ -127,7 +127,7 @@ describe('a member that is to come', () => {
 
     expect(asked.at(-1)).toBe('DELETE /v2/members/d4');
     expect(error).toMatchObject({
-      message: 'n4 cannot join: its cluster does not list its members: busy',
+      message: "n4 cannot join: failed to list the cluster's members: busy",
     });
   });
 
@@ -137,8 +137,8 @@ describe('a member that is to come', () => {
     expect(error).toMatchObject({
       code: 'E_FAILED',
       message:
-        'n4 cannot join: its cluster does not list its members: busy. A member at ' +
-        `http://${coming.address}:2380 is announced, and will not come`,
+        "n4 cannot join: failed to list the cluster's members: busy. A member at " +
+        `http://${coming.address}:2380 is still registered, but will never start`,
       remedies: ['corral etcdctl -n m member remove d4'],
     });
   });
@@ -186,7 +186,7 @@ describe('a member that is to leave', () => {
 
     await expect(dismissMember(plan.nodes[2]!, view, v2Adapter)).rejects.toMatchObject({
       code: 'E_FAILED',
-      message: 'n3 cannot be removed: its cluster does not list its members: busy',
+      message: "n3 cannot be removed: failed to list the cluster's members: busy",
     });
   });
 });

@@ -75,10 +75,10 @@ describe('new code', () => {
     const named = cluster.roll('other', ['n2', 'n3']);
 
     expect(report.skipped).toEqual([{ node: 'n3', why: 'is killed' }]);
-    expect(cluster.told).toContainEqual({ kind: 'warning', text: 'n3 is killed: left out' });
+    expect(cluster.told).toContainEqual({ kind: 'warning', text: 'n3 is killed: skipped' });
     await expect(named).rejects.toMatchObject({
       code: 'E_FAILED',
-      message: 'n3 is killed; no node was touched',
+      message: 'n3 is killed; no node was changed',
       remedies: ['corral node start n3 -n m'],
     });
     expect(codes(cluster, 'n2', 'n3')).toEqual([good.hash, undefined]);
@@ -100,7 +100,7 @@ describe('new code', () => {
 
     expect(cluster.told[0]).toEqual({
       kind: 'warning',
-      text: '1 central node: writes wait while it restarts',
+      text: 'only 1 central node: writes block while it restarts',
     });
   });
 
@@ -143,9 +143,9 @@ describe('new code', () => {
 describe('code that makes it worse', () => {
   it.each([
     ['does not come up', "console.error('boom'); process.exit(1)", /does not come up/],
-    ['ends again', '// dies', /its store ended again/],
-    ['never catches up', '// lags', /it has applied 3 of 40 after 10 s/],
-    ['finds no leader', '// splits', /it sees no leader after 10 s/],
+    ['ends again', '// dies', /its store exited again/],
+    ['never catches up', '// lags', /it has applied the log only up to index 3 of 40 after 10 s/],
+    ['finds no leader', '// splits', /it has no leader after 10 s/],
   ])(
     '%s: the node gets back what it had, and no other node is touched',
     async (_name, code, why) => {
@@ -157,7 +157,7 @@ describe('code that makes it worse', () => {
       const before = stampCode('before');
       expect(failure).toMatchObject({ code: 'E_DEV_WORSE', exitCode: 1 });
       expect(String(failure)).toMatch(why);
-      expect(String(failure)).toContain(`n2 has ${before.hash} again`);
+      expect(String(failure)).toContain(`n2 was rolled back to ${before.hash}`);
       expect(cluster.events).toEqual(['restart etcd2.service n2', 'restart etcd2.service n2']);
       expect(cluster.node('n2').code).toBe(before.text);
       expect(codes(cluster, 'n1', 'n3')).toEqual([undefined, undefined]);
@@ -170,7 +170,7 @@ describe('code that makes it worse', () => {
     cluster.node('n2').onEvent = () => cluster.interrupt();
 
     await expect(cluster.roll('// lags')).rejects.toThrow(
-      /it has applied 3 of 40 after 2 s\. n2 has the installed code again/,
+      /it has applied the log only up to index 3 of 40 after 2 s\. n2 was rolled back to the installed code/,
     );
   });
 
@@ -182,7 +182,7 @@ describe('code that makes it worse', () => {
       .catch((error: unknown) => error);
 
     expect(failure).toMatchObject({ details: { node: 'n2', log: ['boom'] } });
-    expect(String(failure)).toContain('n2 has the installed code again');
+    expect(String(failure)).toContain('n2 was rolled back to the installed code');
   });
 
   it('on a worker is found by a read through it', async () => {
@@ -191,8 +191,8 @@ describe('code that makes it worse', () => {
 
     const failure = await cluster.roll('good').catch((error: unknown) => error);
 
-    expect(String(failure)).toContain('makes w1 worse: its store does not answer after 10 s');
-    expect(String(failure)).toContain('w1 has the installed code again, but is not well');
+    expect(String(failure)).toContain('failed the health check on w1: its store is not responding after 10 s');
+    expect(String(failure)).toContain('w1 was rolled back to the installed code, but is not healthy');
     expect(codes(cluster, 'w1', 'w2')).toEqual([undefined, undefined]);
   });
 
@@ -207,8 +207,8 @@ describe('code that makes it worse', () => {
 
     const failure = await cluster.roll('good').catch((error: unknown) => error);
 
-    expect(String(failure)).toMatch(/makes n4 worse: the cluster is degraded, can lose 1 \(it was/);
-    expect(String(failure)).toMatch(/n2 has the installed code again, n4 has the installed code/);
+    expect(String(failure)).toMatch(/failed the health check on n4: the cluster is degraded, can lose 1 \(it was/);
+    expect(String(failure)).toMatch(/n2 was rolled back to the installed code, n4 has the installed code/);
     expect(String(failure)).toContain('n3 kept the new code');
     expect(cluster.events.slice(3)).toEqual([
       'restart etcd2.service n2',
@@ -234,7 +234,7 @@ describe('code that makes it worse', () => {
     const failure = await cluster.roll('good').catch((error: unknown) => error);
 
     expect(String(failure)).toContain(
-      'makes n3 worse: the cluster is degraded, can lose 0 (it was degraded, can lose 1)',
+      'failed the health check on n3: the cluster is degraded, can lose 0 (it was degraded, can lose 1)',
     );
     expect(codes(cluster, 'n1', 'n2', 'n3', 'n4')).toEqual(Array(4).fill(undefined));
   });

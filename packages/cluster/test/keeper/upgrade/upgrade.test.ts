@@ -134,7 +134,7 @@ describe('an upgrade', () => {
     await upgrading.run(systemOf('good'));
 
     const since = new Date(lock.since).toISOString();
-    const text = `n2 waits for the reboot lock: n3 holds it since ${since} (a new kernel)`;
+    const text = `n2 is waiting for the reboot lock: n3 has held it since ${since} (a new kernel)`;
     expect(cluster.told.filter(({ kind }) => kind === 'warning')).toEqual([
       { kind: 'warning', text },
     ]);
@@ -164,7 +164,7 @@ describe('an upgrade', () => {
 
     await expect(upgrading.run(systemOf('good'))).rejects.toMatchObject({
       code: 'E_NO_QUORUM',
-      message: 'the store would have no quorum without n2: n3 is killed. n2 was not touched',
+      message: 'the cluster would lose quorum without n2: n3 is killed. n2 was not changed',
     });
     expect(upgrading.cluster.events).toEqual([]);
   });
@@ -175,7 +175,7 @@ describe('an upgrade', () => {
 
     await upgradeNodes({ system: systemOf('good'), isNamed: true }, world);
 
-    expect(JSON.stringify(upgrading.cluster.told)).toContain('there is no reboot lock');
+    expect(JSON.stringify(upgrading.cluster.told)).toContain('the reboot lock cannot be used');
     expect(upgrading.codeOf('n1')).toBe(good);
   });
 });
@@ -195,11 +195,11 @@ describe('a system that makes a node worse', () => {
 
     expect(failure).toMatchObject({ code: 'E_UPGRADE_WORSE', exitCode: 1 });
     const version = systemOf('good').code ?? '';
-    expect(String(failure)).toContain(`${bad.code ?? ''} makes n2 worse: it has applied 3 of 40`);
-    expect(String(failure)).toContain(`n2 has ${version} again`);
+    expect(String(failure)).toContain(`${bad.code ?? ''} failed the health check on n2: it has applied the log only up to index 3 of 40`);
+    expect(String(failure)).toContain(`n2 was rolled back to ${version}`);
     const boot = ['stop n2', 'start n2'];
     expect(touched).toEqual(['lock n2', ...boot, ...boot, 'unlock n2']);
-    expect(String(again)).toContain(`${bad.code ?? ''} made n2 worse before`);
+    expect(String(again)).toContain(`an earlier upgrade to ${bad.code ?? ''} failed the health check on n2`);
     expect(events).toEqual(touched);
     expect(['n1', 'n2', 'n3'].map((name) => upgrading.codeOf(name))).toEqual(Array(3).fill(good));
   });
@@ -271,7 +271,7 @@ describe('the plan of an upgrade', () => {
         { node: 'n2', role: 'central', was: null, now: system.code, state: 'waiting' },
         { node: 'n1', role: 'central', was: null, now: system.code, state: 'waiting' },
       ],
-      writes: '2 central nodes: writes wait while one of them restarts',
+      writes: '2 central nodes: writes block while one of them restarts',
       lock: null,
     });
     expect(upgrading.cluster.events).toEqual([]);

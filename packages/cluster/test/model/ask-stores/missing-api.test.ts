@@ -39,15 +39,15 @@ it('a store without the path lacks the API', async () => {
   const { url } = await serve(store({ '/v3/kv/range': noPath, '/version': version }));
 
   await expect(requireApi(plan, url, 'v3')).rejects.toThrow(
-    '"x" has no v3 API: it runs Corral\'s own store 2.3.8',
+    '"x" has no v3 API: it runs Corral\'s etcd 2.3.8',
   );
 });
 
 it('the keys of a store that gives no answer are not taken for none', async () => {
   const { url } = await serve(store({ '/v2/keys/': v2Keys }));
 
-  await expect(emptyStore([url])).rejects.toThrow('gave no answer about its keys');
-  expect((await contentsOf(url)).refusal).toContain('gave no answer about its keys');
+  await expect(emptyStore([url])).rejects.toThrow('did not respond to a request for its keys');
+  expect((await contentsOf(url)).refusal).toContain('did not respond to a request for its keys');
 });
 
 it('a store with one API has the keys of that one', async () => {

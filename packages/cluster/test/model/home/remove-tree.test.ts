@@ -14,7 +14,7 @@ it.each(['', '/home/user'])('is not removed with a mount at "%s" in it', (place)
   expect(() => removeTree(folder, table(folder + place))).toThrow(
     expect.objectContaining({
       message: `${folder} cannot be removed: ${folder}${place} is mounted there`,
-      remedies: ['run it on this machine, not on the node'],
+      remedies: ['run the command on the host, not on the node'],
     }),
   );
   expect(existsSync(join(folder, 'file'))).toBe(true);

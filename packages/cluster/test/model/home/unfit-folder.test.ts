@@ -18,7 +18,7 @@ it.each([
 ])('%s at %s is %s, and names %s', (code, path, id, variable) => {
   expect(asUnfitFolder(refused(code, path), home)).toMatchObject({
     code: id,
-    message: expect.stringContaining(`${variable} names another folder`) as string,
+    message: expect.stringContaining(`Set ${variable} to use another directory`) as string,
   });
 });
 

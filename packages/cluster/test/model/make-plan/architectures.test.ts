@@ -80,17 +80,17 @@ describe('a preset', () => {
   it.each([
     [
       { ...specs.easy, central: 3 },
-      '--central 3: the preset "easy" has one, since a single machine keeps the data of etcd',
+      '--central 3: the preset "easy" has one, because a single machine stores etcd\'s data',
       ['corral up x --preset easy', 'corral up x --preset production'],
     ],
     [
       { ...specs.easy, central: 3, workers: 0 },
-      '--central 3: the preset "easy" has one, since a single machine keeps the data of etcd',
+      '--central 3: the preset "easy" has one, because a single machine stores etcd\'s data',
       ['corral up x --preset easy --workers 0', 'corral up x --preset dev'],
     ],
     [
       { ...specs.laptop, workers: 4 },
-      '--workers 4: the preset "laptop" has none, since it is a single machine',
+      '--workers 4: the preset "laptop" has none, because it is a single machine',
       [
         'corral up x --preset laptop --runtime docker',
         'corral up x --preset easy --runtime docker --workers 4',
@@ -98,7 +98,7 @@ describe('a preset', () => {
     ],
     [
       { ...specs.laptop, runtime: 'process' },
-      '--preset laptop needs container nodes: nodes that are plain processes have no Docker engine',
+      '--preset laptop needs container nodes: process nodes have no Docker daemon',
       ['corral up x --preset laptop --runtime docker'],
     ],
   ] as const)('refuses what it cannot be, and names what works: %#', (spec, message, remedies) => {
@@ -111,8 +111,8 @@ describe('a preset', () => {
     expect(planAddedNode(plan, 'worker').name).toBe('w3');
     expect(refusalOf(() => planAddedNode(plan, 'central'))).toMatchObject({
       message:
-        '"x" cannot have one more central node: the preset "easy" has one, since a single machine ' +
-        'keeps the data of etcd',
+        'cannot add a central node to "x": the preset "easy" has one, because a single machine ' +
+        "stores etcd's data",
       remedies: [
         'corral up OTHER-NAME --preset production --runtime process  # boots a second cluster',
       ],

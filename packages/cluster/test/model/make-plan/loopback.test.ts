@@ -27,9 +27,9 @@ it('units that ask the loopback address for the store are told, with the line an
   const plan = planOf({ cloudConfigs });
 
   expect(plan.nodes.flatMap(loopbackWarnings)).toEqual([
-    "a.yaml:16 localhost:2379 is this machine's, not the node's store: " +
-      'write $private_ipv4:2379, or use --runtime docker',
-    "a.yaml:17 127.0.0.1:4001 is this machine's, not the node's store: " +
-      'write $private_ipv4:4001, or use --runtime docker',
+    "a.yaml:16 localhost:2379 refers to the host, not to the node's store: " +
+      'use $private_ipv4:2379, or --runtime docker',
+    "a.yaml:17 127.0.0.1:4001 refers to the host, not to the node's store: " +
+      'use $private_ipv4:4001, or --runtime docker',
   ]);
 });

@@ -74,7 +74,7 @@ describe('a plan', () => {
     const { warnings } = makePlan(spec({ central }), given);
 
     expect(warnings.map(({ text }) => text)).toEqual([
-      `${central} central nodes tolerate no more failures than ${central - 1}: an even number adds none`,
+      `${central} central nodes tolerate no more failures than ${central - 1}: an odd number is recommended`,
     ]);
   });
 
@@ -112,7 +112,7 @@ describe('a plan', () => {
 
 describe('a plan that cannot be', () => {
   it.each([
-    [{ name: 'Not OK' }, 'E_CONFIG', /"Not OK" is no name for a cluster/],
+    [{ name: 'Not OK' }, 'E_CONFIG', /"Not OK" is not a valid cluster name/],
     [{ central: 0 }, 'E_CONFIG', /--central 0: between 1 and 99/],
     [{ central: 100 }, 'E_CONFIG', /--central 100/],
     [{ workers: 141 }, 'E_CONFIG', /--workers 141: between 0 and 140/],
@@ -171,8 +171,8 @@ describe('a plan that cannot be', () => {
     const taken = refusal({ central: 1, cloudConfigs: { central: config('hostname: w2\n') } });
 
     expect([twice.code, taken.code]).toEqual(['E_CONFIG', 'E_CONFIG']);
-    expect(twice.message).toContain('two nodes are called same');
-    expect(taken.message).toContain('two nodes are called w2');
+    expect(twice.message).toContain('two nodes are named same');
+    expect(taken.message).toContain('two nodes are named w2');
   });
 
   it('refuses a second node of a file that names its one node', () => {
@@ -180,7 +180,7 @@ describe('a plan that cannot be', () => {
     const { plan } = makePlan(spec({ central: 1, workers: 0, cloudConfigs: { central } }), given);
 
     expect(() => planAddedNode(plan, 'central')).toThrow(
-      'mine.yaml sets hostname: core-01 and serves 2 nodes',
+      'mine.yaml sets hostname: core-01 but is used for 2 nodes',
     );
   });
 
@@ -190,7 +190,7 @@ describe('a plan that cannot be', () => {
       cloudConfigs: { worker: { file: 'run.sh', text: '#!/bin/sh\necho hi\n' } },
     });
 
-    expect(named.message).toContain('sets hostname: one and serves 3 nodes');
+    expect(named.message).toContain('sets hostname: one but is used for 3 nodes');
     expect(script.message).toContain('run.sh is a script');
   });
 });

@@ -78,12 +78,12 @@ describe('a node that starts again', () => {
     [
       'is gone',
       undefined,
-      /^cannot read .*a\.yaml: ENOENT.*; n1 goes on with the text that it had$/,
+      /^cannot read .*a\.yaml: ENOENT.*; n1 keeps its previous cloud-config$/,
     ],
-    ['is broken', '#cloud-config\na: [\n', /a\.yaml:\d+:\d+ .*; n1 goes on/],
-    ['has a mistake in a key', text('discoverry: x'), /a\.yaml:4:5 .*"discoverry".*; n1 goes on/],
-    ['names all nodes the same', `${first}hostname: one\n`, /sets hostname: one and serves 2/],
-    ['is for a worker now', text('proxy: on'), /a\.yaml:4 makes a proxy of etcd2.*; n1 goes on/],
+    ['is broken', '#cloud-config\na: [\n', /a\.yaml:\d+:\d+ .*; n1 keeps its previous/],
+    ['has a mistake in a key', text('discoverry: x'), /a\.yaml:4:5 .*"discoverry".*; n1 keeps its previous/],
+    ['names all nodes the same', `${first}hostname: one\n`, /sets hostname: one but is used for 2/],
+    ['is for a worker now', text('proxy: on'), /a\.yaml:4 configures etcd2 as a proxy.*; n1 keeps its previous/],
   ])('keeps what it had when the file %s', (_, now, warning) => {
     const { path, plan } = saved();
     const [node] = plan.nodes;
@@ -123,7 +123,7 @@ describe('a node that starts again', () => {
       ETCD_LISTEN_PEER_URLS: 'http://0.0.0.0:2380,http://0.0.0.0:7001',
     });
     expect(warnings).toContainEqual(
-      expect.stringMatching(/a\.yaml:4 a member that has data keeps its ETCD_DATA_DIR$/),
+      expect.stringMatching(/a\.yaml:4 a member that already has data keeps its ETCD_DATA_DIR$/),
     );
   });
 });

@@ -11,12 +11,12 @@ it.each([
   [{ ...none, v3 }, '1 key at revision 9, from etcd 3.5'],
   [
     { ...none, v3: { ...v3, leases: 1, users: 2, isGuarded: true }, v2: { keys: 3, users: 1 } },
-    '1 key at revision 9, 1 lease, 2 users, 3 keys of the v2 API, 1 user of the v2 API, from etcd 3.5; ' +
+    '1 key at revision 9, 1 lease, 2 users, 3 keys in the v2 API, 1 user in the v2 API, from etcd 3.5; ' +
       'clients need a password',
   ],
   [
     { ...none, v2: { keys: 3, users: 0 }, alarmsLeftOut: ['NOSPACE'] },
-    '3 keys of the v2 API, from etcd 3.5; left out: the alarm NOSPACE',
+    '3 keys in the v2 API, from etcd 3.5; not imported: the alarm NOSPACE',
   ],
 ])('%j is told as a line', (facts, text) => {
   expect(describeData(facts)).toBe(text);

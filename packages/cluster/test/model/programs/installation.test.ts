@@ -35,7 +35,7 @@ it.each([
   expect(() => requirePrograms(folder)).toThrow(
     expect.objectContaining({
       code: 'E_INSTALLATION',
-      message: `this installation of Corral is not whole: no ${name} in ${folder}`,
+      message: `this installation of Corral is incomplete: missing ${name} in ${folder}`,
       remedies: [`cd ${folder} && npm ci`],
     }),
   );

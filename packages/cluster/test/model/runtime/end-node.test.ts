@@ -31,9 +31,9 @@ it('tells what a node waits for whenever that changes', async () => {
   );
 
   expect(said).toEqual([
-    'n1 waits for db.service web.service to end',
-    'n1 waits for db.service to end',
-    'n1 waits for its last programs to end',
+    'n1 is waiting for db.service web.service to stop',
+    'n1 is waiting for db.service to stop',
+    'n1 is waiting for its remaining processes to stop',
   ]);
 });
 
@@ -41,7 +41,7 @@ it('tells which units had to be killed, and that the whole node had to be', asyn
   const said = await endSlowly({ killedUnits: ['db.service'], isKilled: true }, () => []);
 
   expect(said.slice(1)).toEqual([
-    'db.service of n1 did not end in its time (TimeoutStopSec=), and was killed: what was not written yet is lost',
-    'n1 was killed before all of it had ended: what was not written yet is lost',
+    'db.service on n1 did not stop within its timeout (TimeoutStopSec=) and was killed: data that it had not yet written is lost',
+    'n1 was killed before it had fully stopped: data that it had not yet written is lost',
   ]);
 });

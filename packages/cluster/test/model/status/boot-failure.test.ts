@@ -17,7 +17,7 @@ describe('a time-out at boot', () => {
 
     expect(error).toMatchObject({
       code: 'E_TIMEOUT',
-      message: 'a leader: not within 120000 ms; the store of n2 is not ready (inactive)',
+      message: 'a leader: not within 120000 ms; the store on n2 is not ready (inactive)',
       details: { node: 'n2' },
     });
   });
@@ -29,7 +29,7 @@ describe('a time-out at boot', () => {
     const error = await explainTimeout(late, nodes);
 
     expect(error).toMatchObject({
-      message: `${late.message}; all stores run and answer`,
+      message: `${late.message}; all stores are running and responding`,
       details: { node: 'n1', log: [] },
     });
   });

@@ -59,7 +59,7 @@ describe('the missing nodes', () => {
     const { missing } = explainMissing(view([node('n1'), node('n2'), silent]));
 
     expect(missing).toEqual([
-      { node: 'n3', why: 'runs, but its store does not answer', remedy: 'corral logs n3' },
+      { node: 'n3', why: 'is running, but its store is not responding', remedy: 'corral logs n3' },
     ]);
   });
 
@@ -72,7 +72,7 @@ describe('the missing nodes', () => {
       reachable: ['n1'],
       slow: ['n2'],
       missing: [
-        { node: 'n2', why: 'runs, but is slow to answer', remedy: 'corral wait --for ready' },
+        { node: 'n2', why: 'is running, but slow to answer', remedy: 'corral wait --for ready' },
         { node: 'n3', why: 'cut off 12 s ago by fault #4', remedy: 'corral fault heal 4' },
       ],
     });
@@ -127,14 +127,14 @@ describe('E_NO_QUORUM', () => {
     ];
 
     const error = noQuorumError(
-      'membership cannot change',
+      'cannot change the membership',
       view(nodes, [fault(2, { kind: 'kill', node: 'n2' })]),
     );
 
     expect(error.code).toBe('E_NO_QUORUM');
     expect(error.exitCode).toBe(7);
     expect(error.message).toBe(
-      'membership cannot change: 1 of 3 central nodes reachable (n1), ' +
+      'cannot change the membership: 1 of 3 central nodes reachable (n1), ' +
         'n2 killed 12 s ago by fault #2, n3 stopped',
     );
     expect(error.remedies).toEqual(['corral fault heal 2 && corral node start n3']);
@@ -155,7 +155,7 @@ describe('E_NO_QUORUM', () => {
     const error = noQuorumError('no', view([node('n1'), node('n2'), node('n3')]));
 
     expect(error.message).toBe(
-      'no: 3 of 3 central nodes reachable (n1 n2 n3), an election is under way',
+      'no: 3 of 3 central nodes reachable (n1 n2 n3), an election is in progress',
     );
     expect(error.remedies).toEqual(['corral wait --for leader']);
   });

@@ -56,7 +56,7 @@ describe('a target', () => {
 
     expect(resolveTarget({ ...status, nodes }, 'follower').name).toBe('n2');
     expect(() => resolveTarget({ ...status, nodes, leader: null }, 'follower')).toThrow(
-      'There is no follower in "demo" now.',
+      'There is currently no follower in "demo".',
     );
   });
 
@@ -68,12 +68,12 @@ describe('a target', () => {
 
     expect(resolveTarget({ ...status, nodes }, 'core').name).toBe('core-01');
     expect(() => resolveTarget(status, 'n')).toThrow('No node "n" in "demo"');
-    expect(() => resolveTarget(status, 'n1,n2')).toThrow('Here one node is named, not several.');
+    expect(() => resolveTarget(status, 'n1,n2')).toThrow('Specify a single node here.');
   });
 
   it('a role that nobody has now says so', () => {
     expect(() => resolveTarget(running(null), 'leader')).toThrow(
-      'There is no leader in "demo" now. Nodes: n1 n2 n3 w1 w2; roles: leader(none)',
+      'There is currently no leader in "demo". Nodes: n1 n2 n3 w1 w2; roles: leader(none)',
     );
   });
 });

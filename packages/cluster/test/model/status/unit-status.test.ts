@@ -17,7 +17,7 @@ it.each<[string, Omit<UnitFacts, 'name'>, string, string | undefined]>([
     'User= ignored',
   ],
   ['that reads its settings anew', { state: 'reloading' }, 'active', 'reloading'],
-  ['that did its work', { state: 'inactive', detail: 'done' }, 'active', 'ran to its end'],
+  ['that did its work', { state: 'inactive', detail: 'done' }, 'active', 'completed'],
   ['that was stopped', { state: 'inactive' }, 'skipped', 'stopped'],
   [
     'that ended by itself',

@@ -42,7 +42,7 @@ coreos:
 ${lines.map((line) => `            ${line}\n`).join('')}`;
   const central = { file: 'c.yaml', text };
   const { warnings } = makePlan({ ...plain, central: 1, cloudConfigs: { central }, set }, given);
-  return warnings.map((one) => one.text).filter((one) => /changes nothing|wins over/.test(one));
+  return warnings.map((one) => one.text).filter((one) => /has no effect|overrides/.test(one));
 }
 
 describe('a setting of the cluster', () => {
@@ -93,10 +93,10 @@ describe('a setting of the cluster', () => {
 
   it.each([
     [{ 'max-txn-op': 64 }, /^--set max-txn-op=64: .* did you mean max-txn-ops\?$/],
-    [{ 'max-txn-ops': 'many' }, /^--set max-txn-ops=many: it has to be a whole number from 0 on$/],
-    [{ 'data-dir': '/tmp' }, /^--set data-dir=\/tmp: members do not share it$/],
-    [{ 'enable-v3': false }, /enable-v3=false: it has to be true: only a cloud-config turns/],
-    [{ ETCD_ENABLE_V3: '1' }, /enable-v3=1: it has to be true: only a cloud-config turns/],
+    [{ 'max-txn-ops': 'many' }, /^--set max-txn-ops=many: must be a whole number from 0 on$/],
+    [{ 'data-dir': '/tmp' }, /^--set data-dir=\/tmp: this setting is different for each member$/],
+    [{ 'enable-v3': false }, /enable-v3=false: must be true: the v3 API can only be disabled/],
+    [{ ETCD_ENABLE_V3: '1' }, /enable-v3=1: must be true: the v3 API can only be disabled/],
     [{ 'heartbeat-interval': 1000 }, /-election-timeout\[1000ms\] should be at least as 5 times/],
   ])('%j is refused before anything is made', (set, message) => {
     expect(() => plan(set)).toThrow(message);
@@ -109,13 +109,13 @@ describe('a setting of the cluster', () => {
   });
 
   it('that has no effect is named, with the reason', () => {
-    const text = '--set backend-batch-limit=5 changes nothing: keys are in memory';
+    const text = '--set backend-batch-limit=5 has no effect: keys are in memory';
 
     expect(plan({ 'backend-batch-limit': 5 }).warnings).toContainEqual({
       text: expect.stringContaining(text) as string,
     });
     expect(plan({ 'backend-batch-limit': 5 }, { store: 'etcd' }).warnings).not.toContainEqual({
-      text: expect.stringContaining('changes nothing') as string,
+      text: expect.stringContaining('has no effect') as string,
     });
   });
 });
@@ -127,12 +127,12 @@ describe('a setting in a cloud-config', () => {
     [
       ['Environment=ETCD_MAX_TXN_OP=9'],
       [
-        'c.yaml:14 ETCD_MAX_TXN_OP=9 changes nothing: etcd has no such variable; did you mean ETCD_MAX_TXN_OPS?',
+        'c.yaml:14 ETCD_MAX_TXN_OP=9 has no effect: etcd has no such variable; did you mean ETCD_MAX_TXN_OPS?',
       ],
     ],
     [
       ['Environment=ETCD_LOGGER=capnslog'],
-      ['c.yaml:14 ETCD_LOGGER=capnslog changes nothing: the log is JSON, line by line'],
+      ['c.yaml:14 ETCD_LOGGER=capnslog has no effect: the log is JSON, line by line'],
     ],
   ])('%j: %j', (lines, warnings) => {
     expect(warningsOf(lines)).toEqual(warnings);
@@ -140,7 +140,7 @@ describe('a setting in a cloud-config', () => {
 
   it('with a wrong value is refused, with its place', () => {
     expect(() => warningsOf(['Environment=ETCD_SNAPSHOT_COUNT=many'])).toThrow(
-      'c.yaml:14 ETCD_SNAPSHOT_COUNT=many: it has to be a whole number from 0 on',
+      'c.yaml:14 ETCD_SNAPSHOT_COUNT=many: must be a whole number from 0 on',
     );
   });
 
@@ -149,7 +149,7 @@ describe('a setting in a cloud-config', () => {
 
     expect(warningsOf(file)).toEqual([]);
     expect(warningsOf(file, { 'max-txn-ops': 5 })).toEqual([
-      'c.yaml:5 ETCD_MAX_TXN_OPS=7 wins over --set',
+      'c.yaml:5 ETCD_MAX_TXN_OPS=7 overrides --set',
     ]);
     expect(warningsOf([], { 'max-txn-ops': 5 })).toEqual([]);
   });

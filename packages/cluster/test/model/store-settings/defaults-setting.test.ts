@@ -66,7 +66,7 @@ describe('the members of a new cluster', () => {
   it.each(['defaults', 'ETCD_DEFAULTS'])('cannot have an empty value for %s', (name) => {
     const spec = { ...specOf(planOf({ central: 1 })), set: { [name]: '' } };
 
-    expect(() => checkSpec(spec)).toThrow('--set defaults=: it has to be 3.6 or 2.3');
+    expect(() => checkSpec(spec)).toThrow('--set defaults=: must be 3.6 or 2.3');
   });
 
   it('keep their defaults when they are exported, which a real etcd has anyway', () => {
@@ -114,20 +114,20 @@ describe('a setting without effect', () => {
 
   it('is named where only proxies read it, or only the v3 API', () => {
     expect(warningsOf({ set: { 'proxy-dial-timeout': 5 } })).toEqual([
-      expect.stringMatching(/^--set proxy-dial-timeout=5 changes nothing: .*only proxies read/),
+      expect.stringMatching(/^--set proxy-dial-timeout=5 has no effect: .*only proxies read/),
     ]);
     expect(warningsOf({ enableV3: false, set: { 'max-txn-ops': 5, 'snapshot-count': 5 } })).toEqual(
-      ['--set max-txn-ops=5 changes nothing: the members read it only when they serve the v3 API'],
+      ['--set max-txn-ops=5 has no effect: the members read it only when they serve the v3 API'],
     );
   });
 
   it.each([
     ['client-cert-auth', true, 'no member listens on an https URL'],
     ['peer-auto-tls', true, 'no member listens on an https URL'],
-    ['bump-revision', 1000, 'it applies to the data of --from'],
+    ['bump-revision', 1000, 'it only applies to data imported with --from'],
   ])('%s is named where the cluster lacks what it applies to', (name, value, why) => {
     expect(warningsOf({ set: { [name]: value } })).toEqual([
-      expect.stringContaining(`--set ${name}=${value} changes nothing: ${why}`),
+      expect.stringContaining(`--set ${name}=${value} has no effect: ${why}`),
     ]);
   });
 
@@ -138,8 +138,8 @@ describe('a setting without effect', () => {
 
     expect(warningsOf({ cloudConfigs: { central } })).toEqual(
       expect.arrayContaining([
-        expect.stringMatching(/ETCD_ENABLE_V2=false changes nothing: .* always serve the v2 API/),
-        expect.stringMatching(/ETCD_MAX_TXN_OPS=5 changes nothing: .* serve the v3 API/),
+        expect.stringMatching(/ETCD_ENABLE_V2=false has no effect: .* always serve the v2 API/),
+        expect.stringMatching(/ETCD_MAX_TXN_OPS=5 has no effect: .* serve the v3 API/),
       ]),
     );
   });

@@ -28,7 +28,7 @@ describe('a plan with the quick failover', () => {
     expect(exported.map(({ settings }) => settings['ETCD_FAILOVER'])).toEqual(['quick', 'quick']);
     expect(omissions).toContainEqual({
       what: 'ETCD_FAILOVER on n1 w1',
-      why: 'etcd 3 does not know it',
+      why: 'etcd 3 does not support it',
     });
   });
 
@@ -77,7 +77,7 @@ it('a real etcd has one way alone, and says so before anything is booted', () =>
 
   expect(told(makePlan(asked, { ...given, etcd }).plan)).toEqual([undefined, undefined]);
   expect(() => makePlan({ ...quick, store: 'etcd' }, { ...given, etcd })).toThrow(
-    '--failover quick is for the store of Corral: a real etcd always waits for its election time-out',
+    "--failover quick only works with Corral's etcd: a real etcd always waits for its election timeout",
   );
-  expect(() => makePlan(slow, given)).toThrow('--failover slow: there are etcd, quick');
+  expect(() => makePlan(slow, given)).toThrow('--failover slow: must be one of etcd, quick');
 });

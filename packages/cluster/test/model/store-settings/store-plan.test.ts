@@ -40,7 +40,7 @@ describe('a central cloud-config', () => {
     expect(plan.nodes.map(({ store }) => store?.['ETCD_DISCOVERY'])).toEqual([own, own, own]);
     expect(plan.publicTokens).toEqual([]);
     expect(said).toEqual([
-      `c.yaml:4 ${flaw}: the nodes find each other by a token of this cluster`,
+      `c.yaml:4 ${flaw}: the nodes use this cluster's own discovery token instead`,
     ]);
   });
 
@@ -49,7 +49,7 @@ describe('a central cloud-config', () => {
     const { plan, said } = planned({ central: 1, cloudConfigs: { central: file('c', lines) } });
 
     expect(plan.nodes[0]?.store).toMatchObject({ ETCD_DISCOVERY: own });
-    expect(said.join()).toMatch(/^c.yaml:5 neither discovery nor initial-cluster reaches etcd2/);
+    expect(said.join()).toMatch(/^c.yaml:5 neither discovery nor initial-cluster is set for etcd2/);
   });
 
   it('with a token of its own keeps it, also one that a drop-in sets', () => {
@@ -82,9 +82,9 @@ coreos:
       { ETCD_DISCOVERY: own, ETCD_INITIAL_CLUSTER: '', ETCD_NAME: 'n3' },
     ]);
     expect(said).toEqual([
-      'c.yaml:5 initial-cluster names what is no node of this cluster (192.0.2.5, 192.0.2.6): ' +
-        'the nodes find each other by a token of this cluster',
-      'c.yaml:4 every member would be called a: each gets the name of its node',
+      'c.yaml:5 initial-cluster lists hosts that are not nodes of this cluster (192.0.2.5, 192.0.2.6): ' +
+        "the nodes use this cluster's own discovery token instead",
+      'c.yaml:4 every member would be named a: each uses the name of its node instead',
     ]);
   });
 
@@ -123,23 +123,23 @@ coreos:
       ETCD_INITIAL_ADVERTISE_PEER_URLS: 'http://127.7.0.1:2380',
     });
     expect(said[0]).toBe(
-      'c.yaml:5 192.0.2.9 is not the address of the node: it tells the others its own',
+      "c.yaml:5 192.0.2.9 is not the node's address: the node advertises its own address instead",
     );
     expect(said[1]).toMatch(/^c.yaml:6 <PEER_ADDRESS> is not/);
   });
 
   it.each([
-    ['listen-client-urls', '0.0.0.0:2379', 'has no scheme', 'write http://0.0.0.0:2379'],
+    ['listen-client-urls', '0.0.0.0:2379', 'has no scheme', 'use http://0.0.0.0:2379'],
     [
       'listen-peer-urls',
       'http://$privat_ipv4:2380',
-      'names no variable by $privat_ipv4',
+      'contains the unknown variable $privat_ipv4',
       /\$private/,
     ],
-    ['advertise-client-urls', '$private_ipv4:2379', 'has no scheme', 'write http://127.7.0.1:2379'],
+    ['advertise-client-urls', '$private_ipv4:2379', 'has no scheme', 'use http://127.7.0.1:2379'],
     ['listen-client-urls', 'http://a:2379, http://0.0.0.0', 'has no port', /:2379, or :2380/],
-    ['initial-advertise-peer-urls', 'http://a:2380/v2', 'has a path', 'write http://a:2380'],
-    ['listen-client-urls', 'tcp://0.0.0.0:2379', 'begins with tcp://', /knows http/],
+    ['initial-advertise-peer-urls', 'http://a:2380/v2', 'has a path', 'use http://a:2380'],
+    ['listen-client-urls', 'tcp://0.0.0.0:2379', 'begins with tcp://', /supports only http/],
   ])('with %s: %s is refused with its line', (option, url, why, cure) => {
     const central = file('c', ['name: a', `${option}: ${url}`]);
     const refused: unknown = expect.objectContaining({
@@ -176,8 +176,8 @@ coreos:
   });
 
   it.each([
-    [['proxy: on'], 'c.yaml:4 makes a proxy of etcd2', '--cloud-config worker=c.yaml'],
-    [['initial-cluster: a=http://$private_ipv4:2380'], 'c.yaml:4 names one member', '--central 1'],
+    [['proxy: on'], 'c.yaml:4 configures etcd2 as a proxy', '--cloud-config worker=c.yaml'],
+    [['initial-cluster: a=http://$private_ipv4:2380'], 'c.yaml:4 lists only one member', '--central 1'],
   ])('with %j is refused for three nodes, with its line and a cure', (lines, message, cure) => {
     const { plan } = planned({ cloudConfigs: { central: file('c', lines) } });
 
@@ -229,7 +229,7 @@ describe('what a boot will leave out is told before it, once and with its place:
     const { said } = planned({ central: 1, cloudConfigs: { central: { file: 'c.yaml', text } } });
 
     expect(said.filter((one) => one.startsWith('c.yaml:4'))).toEqual([
-      'c.yaml:4 x is no URL: the nodes find each other by a token of this cluster',
+      "c.yaml:4 x is no URL: the nodes use this cluster's own discovery token instead",
     ]);
   });
 });
@@ -246,10 +246,10 @@ describe('a worker', () => {
   it.each([
     [[], /^w.yaml:3 neither discovery nor initial-cluster/],
     [['discovery: https://discovery.etcd.io/<token>'], /^w.yaml:5 <token> was never filled in/],
-    [['discovery: https://discovery.etcd.io/other'], /^w.yaml:5 names a token that the central/],
+    [['discovery: https://discovery.etcd.io/other'], /^w.yaml:5 has a different discovery token than the central/],
     [
       ['initial-cluster: 6d8d9d92=http://192.0.2.7:2380'],
-      /^w.yaml:5 initial-cluster names what is no node of this cluster \(192.0.2.7\)/,
+      /^w.yaml:5 initial-cluster lists hosts that are not nodes of this cluster \(192.0.2.7\)/,
     ],
   ])('with %j follows the central nodes of its cluster', (lines, word) => {
     const { store, said } = workerOf(lines);

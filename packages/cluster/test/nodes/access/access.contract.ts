@@ -89,7 +89,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
 
       await expect(access.run(['no-such-program'], ends)).rejects.toMatchObject({
         code: 'E_PROGRAM_MISSING',
-        message: `there is no program no-such-program on ${access.node}`,
+        message: `command no-such-program not found on ${access.node}`,
       });
       await expect(access.run(['/no/such', 'program'], ends)).rejects.toMatchObject({
         code: 'E_PROGRAM_MISSING',
@@ -118,7 +118,7 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
     it('is refused when the node does not run', async () => {
       await expect(get().stopped.run(['true'], keptEnds())).rejects.toMatchObject({
         code: 'E_FAILED',
-        message: expect.stringMatching(/is killed: nothing can be run on it$/) as string,
+        message: expect.stringMatching(/is killed: cannot run commands on it$/) as string,
         remedies: [expect.stringMatching(/^corral node start /) as string],
       });
     });
@@ -244,12 +244,12 @@ export function describeAccess(name: string, get: () => AccessUnderTest): void {
         await message(unpackFiles(Readable.from([]), there(`${node}/plain`))),
         await message(unpackFiles(Readable.from(['no archive']), there(node))),
       ]).toEqual([
-        `E_FAILED there is no ${access.node}:/no/such`,
-        `E_FAILED there is no folder ${access.node}:${node}/none`,
-        `E_FAILED there is no folder ${access.node}:${node}/none/`,
-        `E_FAILED ${access.node}:${node}/plain is no folder: the folder ${source} cannot replace it`,
-        `E_FAILED ${plain} is no folder`,
-        `E_FAILED ${access.node}:${node}/plain is no folder: an archive is unpacked in one`,
+        `E_FAILED no such file or directory: ${access.node}:/no/such`,
+        `E_FAILED no such directory: ${access.node}:${node}/none`,
+        `E_FAILED no such directory: ${access.node}:${node}/none/`,
+        `E_FAILED ${access.node}:${node}/plain is not a directory: cannot overwrite it with the directory ${source}`,
+        `E_FAILED ${plain} is not a directory`,
+        `E_FAILED ${access.node}:${node}/plain is not a directory: an archive can only be extracted into a directory`,
         expect.stringMatching(/^E_FAILED cannot write \S+: tar: .*tar archive/) as string,
       ]);
     });

@@ -198,7 +198,7 @@ describe.runIf(here !== undefined)('the journal of a container', () => {
     await expect(open(name, nodeState).lastLines('etcd2.service', NaN)).rejects.toMatchObject({
       code: 'E_FAILED',
       message: expect.stringMatching(
-        new RegExp(`^the journal of ${name}: journalctl ended with 1: .*NaN`),
+        new RegExp(`^cannot read the journal of ${name}: journalctl exited with 1: .*NaN`),
       ) as unknown,
     });
   });
@@ -273,9 +273,9 @@ describe.runIf(here !== undefined)('from outside', () => {
   it('a node whose port 2375 is not published says so', async () => {
     await expect(open('w1', 'running').dockerHost()).rejects.toMatchObject({
       code: 'E_NODE_LACKS',
-      message: 'port 2375 of w1 is not published: it has no Docker engine that listens there',
+      message: 'port 2375 of w1 is not published: the node has no Docker daemon listening on it',
       remedies: [
-        'give it a socket unit that listens on 2375',
+        "add a socket unit that listens on 2375 to the node's cloud-config",
         `corral shell w1 -n ${world.plan.name}`,
       ],
     });

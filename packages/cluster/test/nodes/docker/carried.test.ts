@@ -92,5 +92,5 @@ it('does not take an archive that breaks off for a whole one', async () => {
     for await (const piece of pickEntries(nothing, new Set(['a']))) expect(piece).toBeDefined();
   };
 
-  await expect(cut()).rejects.toThrow('the archive ends too early');
+  await expect(cut()).rejects.toThrow('the archive is truncated');
 });

@@ -37,7 +37,7 @@ it('an engine that may be on another machine is not asked to make a cluster', as
   ).rejects.toMatchObject({
     code: 'E_UNSUPPORTED_SYSTEM',
     message: expect.stringContaining(`${address} is on another machine`) as unknown,
-    remedies: ['use Corral on that machine', 'corral up --runtime process  # needs no engine'],
+    remedies: ['use Corral on that machine', 'corral up --runtime process  # does not need Docker'],
   });
 });
 
@@ -50,8 +50,8 @@ it('an engine without control groups is refused before anything is made, with th
 
   await expect(checked).rejects.toMatchObject({
     code: 'E_UNSUPPORTED_SYSTEM',
-    message: expect.stringContaining('no control groups (Cgroup Driver: none)') as string,
-    remedies: expect.arrayContaining(['corral up --runtime process  # needs no engine']) as unknown,
+    message: expect.stringContaining('does not provide cgroups to containers (Cgroup Driver: none)') as string,
+    remedies: expect.arrayContaining(['corral up --runtime process  # does not need Docker']) as unknown,
   });
 });
 
@@ -64,8 +64,8 @@ it('an engine whose disk is full is E_DISK_LOW before anything is made', async (
 
   await expect(checked).rejects.toMatchObject({
     code: 'E_DISK_LOW',
-    message: '0 MiB free where the engine keeps containers (/proc), 512 MiB wanted',
-    remedies: ['corral gc  # removes what old clusters left', 'docker system df'],
+    message: 'only 0 MiB free in Docker\'s data directory (/proc), 512 MiB required',
+    remedies: ['corral gc  # removes leftovers of old clusters', 'docker system df'],
   });
 });
 
@@ -74,12 +74,12 @@ it('an engine that went away is named, with what to do', () => {
     code: 'ECONNREFUSED',
   });
 
-  const error = nodeError('n1', 'looked at', refused);
+  const error = nodeError('n1', 'inspected', refused);
 
   expect(error).toMatchObject({
     code: 'E_NO_DOCKER',
     message:
-      'n1 cannot be looked at: connect ECONNREFUSED /var/run/docker.sock: the Docker engine does not answer',
-    remedies: ['start Docker: the nodes come back with it'],
+      'n1 cannot be inspected: connect ECONNREFUSED /var/run/docker.sock: the Docker daemon is not responding',
+    remedies: ['start Docker: the nodes restart with it'],
   });
 });

@@ -76,7 +76,7 @@ it('is taken back when somebody starts the node meanwhile', async () => {
     node?.files.set('/srv/late', 'written');
   };
 
-  await expect(changing.change()).rejects.toThrow('it was started meanwhile');
+  await expect(changing.change()).rejects.toThrow('the node was started in the meantime');
 
   expect(containers.all).toEqual([node]);
   expect(node?.name).toBe('n1');

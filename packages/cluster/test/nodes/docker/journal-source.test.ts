@@ -46,7 +46,7 @@ it.each([126, 137])(
 it('cannot be read where journalctl fails in a container that runs on', async () => {
   const journal = journalOf(containerWith(1, Infinity));
 
-  await expect(journal.lastLines('web.service', 5)).rejects.toThrow('journalctl ended with 1');
+  await expect(journal.lastLines('web.service', 5)).rejects.toThrow('journalctl exited with 1');
 });
 
 it('is followed while its container is removed, and other faults of the engine are told', async () => {
@@ -57,7 +57,7 @@ it('is followed while its container is removed, and other faults of the engine a
   expect(await journalOf(container).open(query).more()).toEqual([]);
   container.inspect = () => Promise.reject(new Error('connect ECONNREFUSED'));
   await expect(journalOf(container).open(query).more()).rejects.toThrow(
-    'the journal of n1: connect ECONNREFUSED',
+    'cannot read the journal of n1: connect ECONNREFUSED',
   );
 });
 

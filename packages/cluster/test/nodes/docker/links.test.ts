@@ -29,7 +29,7 @@ it('a delay on a kernel without netem is refused with the reason, and no link is
     code: 'E_FAULT_UNAVAILABLE',
     message:
       "delay is not available here, because this machine's kernel has no netem " +
-      '(Error: Specified qdisc kind is unknown.); a rate is',
+      '(Error: Specified qdisc kind is unknown.); a rate limit is available',
     remedies: expect.arrayContaining(['corral fault slow n1:n2 --rate 64kbit -n plain']) as unknown,
   });
   expect(scripts).toHaveLength(1);
@@ -102,5 +102,5 @@ it('a kernel without hardware addresses cuts a link, unless nodes route over it 
   const routing = new DockerLinks({ plan, ...withoutHardwareAddresses(routes) });
 
   await expect(plain.setRule(link, cut)).resolves.toBeUndefined();
-  await expect(routing.setRule(link, cut)).rejects.toThrow('the links of n2 cannot be set');
+  await expect(routing.setRule(link, cut)).rejects.toThrow('cannot apply the link rules of n2');
 });

@@ -56,7 +56,7 @@ describe('a cluster', () => {
   it('says how the store of a node finds the others, and nothing of the other role', () => {
     expect(ask(`${store}    discovery: https://discovery.etcd.io/<token>\n`)).toEqual({
       warnings: [
-        'mine.yaml:5 <token> was never filled in: the nodes find each other by a token of this cluster',
+        "mine.yaml:5 <token> was never filled in: the nodes use this cluster's own discovery token instead",
       ],
       settings: expect.arrayContaining(['discovery']) as unknown,
     });
@@ -65,9 +65,9 @@ describe('a cluster', () => {
 
   it('refuses what up refuses, with the same words', () => {
     expect(ask('hostname: a\n').refusal?.message).toBe(
-      'mine.yaml sets nothing below coreos.etcd2: a central node is a member of the store',
+      'mine.yaml has no settings under coreos.etcd2, but a central node must be an etcd member',
     );
-    expect(ask(`${store}    proxy: on\n`).refusal?.message).toContain('makes a proxy of etcd2');
+    expect(ask(`${store}    proxy: on\n`).refusal?.message).toContain('configures etcd2 as a proxy');
     expect(ask(`${store}    prox: on\n`).refusal?.message).toContain('mine.yaml:5:5');
   });
 

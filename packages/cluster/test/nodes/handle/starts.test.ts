@@ -44,6 +44,6 @@ it('gives its start up when it is ended, and has another one when it is rebooted
   ended.letGo();
   rebooted.letGo();
 
-  await expect(first).rejects.toThrow('n1 was ended while it started');
+  await expect(first).rejects.toThrow('n1 was ended while it was starting');
   await expect(Promise.all([second, reboot])).resolves.toHaveLength(2);
 });

@@ -36,12 +36,12 @@ it('that is none is refused with what each of them is, and what to do', async ()
   await expect(findEtcd(asked, { PATH: folders.join(':') })).rejects.toMatchObject({
     code: 'E_UNSUPPORTED_SYSTEM',
     message:
-      '--store etcd needs a real etcd of this machine, 3.4 or later: ' +
-      `${own}/etcd is Corral's own, ${old}/etcd is 3.3.25, ${other}/etcd is no etcd`,
+      '--store etcd needs a real etcd, 3.4 or later, on this machine: ' +
+      `${own}/etcd is Corral's etcd, ${old}/etcd is 3.3.25, ${other}/etcd is not etcd`,
     remedies: [
       'sudo apt-get install etcd-server  # on Debian and Ubuntu',
-      'PATH=/FOLDER/OF/ETCD:$PATH corral up e --store etcd --runtime process  # takes one from elsewhere',
-      "corral up e --runtime process  # with Corral's own store",
+      'PATH=/PATH/TO/ETCD:$PATH corral up e --store etcd --runtime process  # uses an etcd from another directory',
+      "corral up e --runtime process  # uses Corral's etcd",
     ],
   });
 });
@@ -51,7 +51,7 @@ it.each(['etcd2', 'etcd'])('is never our own %s, by what that says of itself', a
   const program = join(dirname(own), `${name}.js`);
   const folder = folderWith(`exec '${process.execPath}' '${program}' "$@"`);
 
-  await expect(findEtcd(asked, { PATH: folder })).rejects.toThrow(`${folder}/etcd is Corral's own`);
+  await expect(findEtcd(asked, { PATH: folder })).rejects.toThrow(`${folder}/etcd is Corral's etcd`);
 });
 
 it('has to be there when its cluster starts again', () => {
@@ -62,8 +62,8 @@ it('has to be there when its cluster starts again', () => {
   expect(() => requireEtcd({ name: 'e', etcd: gone })).toThrow(
     expect.objectContaining({
       code: 'E_UNSUPPORTED_SYSTEM',
-      message: `"e" runs etcd 3.4.23 (${gone.file}), and there is no such program any more`,
-      remedies: [`put an etcd 3.4.23 or later, or a link to one, at ${gone.file}`],
+      message: `"e" runs etcd 3.4.23 (${gone.file}), but that binary is missing or not executable`,
+      remedies: [`put etcd 3.4.23 or later, or a symlink to it, at ${gone.file}`],
     }),
   );
 });

@@ -36,7 +36,7 @@ describe('the preflight', () => {
     expect(error.code).toBe('E_PORT_TAKEN');
     expect(error.exitCode).toBe(5);
     expect(error.message).toMatch(
-      new RegExp(`^Port 2380 is held by ".+", pid ${process.pid}: it blocks 127.248.0.1:2380`),
+      new RegExp(`^Port 2380 is in use by ".+", pid ${process.pid}: cannot listen on 127.248.0.1:2380`),
     );
     expect(error.message).toContain('Nothing was created');
     expect(error.remedies[0]).toBe(`stop pid ${process.pid}`);
@@ -75,7 +75,7 @@ describe('the preflight', () => {
     const error = await failure(preflight(elsewhere, tmpdir()));
 
     expect(error.code).toBe('E_CONFIG');
-    expect(error.message).toContain('192.0.2.1 is no address of this machine');
+    expect(error.message).toContain('192.0.2.1 is not an address of this machine');
   });
 
   it('refuses a disk that is nearly full', async () => {
@@ -84,8 +84,8 @@ describe('the preflight', () => {
     const error = await failure(preflight(plan(247), tmpdir(), system));
 
     expect(error.code).toBe('E_DISK_LOW');
-    expect(error.message).toContain('10 MiB free where clusters live');
-    expect(error.message).toContain('256 MiB wanted');
+    expect(error.message).toContain('10 MiB free in the directory for clusters');
+    expect(error.message).toContain('256 MiB required');
     expect(error.remedies.join()).toContain('corral gc');
   });
 

@@ -133,7 +133,7 @@ describe('a node that is a folder', () => {
   it('has no sshd and no engine, and says what there is instead', async () => {
     await expect(open().ssh()).rejects.toMatchObject({
       code: 'E_NODE_LACKS',
-      message: 'nodes that are plain processes have no sshd',
+      message: 'process nodes have no sshd',
       remedies: ['corral shell n1 -n a'],
     });
     await expect(open().dockerHost()).rejects.toMatchObject({ code: 'E_NODE_LACKS' });
@@ -193,7 +193,7 @@ describe('a node that is a folder', () => {
     const refused = files.unpack('/in', archive());
 
     await expect(refused).rejects.toMatchObject({
-      message: 'cannot write n1:/in/data/a: n1:/in/data is a link that leads out of the node',
+      message: 'cannot write n1:/in/data/a: n1:/in/data is a symlink that points outside the node',
     });
     expect(readdirSync(join(folder, 'there'))).toEqual([]);
     expect(readdirSync(join(root, 'in', 'real'))).toEqual(['a']);

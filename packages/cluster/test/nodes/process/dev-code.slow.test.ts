@@ -82,7 +82,7 @@ describe('the discovery service', () => {
     await expect(failure).rejects.toMatchObject({
       code: 'E_DEV_WORSE',
       message: expect.stringMatching(
-        /^discovery-service [0-9a-f]{12} does not start: broken on purpose; it has the code it had/,
+        /^discovery-service [0-9a-f]{12} failed to start: broken on purpose; the previous code was restored/,
       ) as string,
     });
     expect(runtime.discovery.url).toBe(before);
@@ -139,8 +139,8 @@ describe('code that a cloud-config lays where containers have that of a working 
     expect(readdirSync(folder)).toEqual([]);
     expect(await unit('a')).toMatchObject({ state: 'active' });
     expect((await node.inspect()).warnings).toEqual([
-      '/usr/lib/corral/dev/etcd2.mjs is not run; to put other code into a node: corral dev etcd2 -n a',
-      expect.stringMatching(/^\/usr\/lib\/corral\/dev\/coreos-cloudinit\.mjs is not run; /),
+      '/usr/lib/corral/dev/etcd2.mjs is ignored; to run your own code on a node: corral dev etcd2 -n a',
+      expect.stringMatching(/^\/usr\/lib\/corral\/dev\/coreos-cloudinit\.mjs is ignored; /),
     ]);
   });
 });

@@ -84,7 +84,7 @@ export function describeInside(who: string, startNode: StartNode): void {
       expect(log('a')).toMatch(/^Created symlink \S+example.service → \/dev\/null\.$/m);
       expect(log('a')).toMatch(/^Failed to stop x.service: Unit x.service not loaded.$/m);
       expect(log('a')).toMatch(
-        /^docker: .* no container engine of their own; use --runtime docker$/m,
+        /^docker: .* no container engine; use --runtime docker$/m,
       );
       expect(log('a')).toMatch(/^kexec: .* use --runtime docker$/m);
       expect(log('a')).toMatch(/^timedatectl: .* use --runtime docker$/m);
@@ -97,7 +97,7 @@ export function describeInside(who: string, startNode: StartNode): void {
     });
 
     it('that fails has for a reason what a program said that only stands in for another', async () => {
-      const own = 'docker: nodes that are plain processes have no engine; use --runtime docker';
+      const own = 'docker: process nodes have no engine; use --runtime docker';
       const { unit } = await startNode({
         direct: oneshot('/usr/bin/timedatectl set-ntp true'),
         script: oneshot('/bin/sh -c "docker ps >/dev/null 2>&1 || exit 4"'),
@@ -111,11 +111,11 @@ export function describeInside(who: string, startNode: StartNode): void {
       const reasons = ['direct', 'script', 'core', 'simple', 'other'].map(
         async (name) => (await unit(name))?.reason,
       );
-      const [nodes, cure] = ['nodes that are plain processes have', 'use --runtime docker'];
+      const [nodes, cure] = ['process nodes have', 'use --runtime docker'];
       expect(await Promise.all(reasons)).toEqual([
-        `/usr/bin/timedatectl exited with 1 (timedatectl: ${nodes} this machine's clock (set-ntp); ${cure})`,
-        `/bin/sh exited with 4 (docker: ${nodes} no container engine of their own; ${cure})`,
-        `/bin/sh exited with 1 (loginctl: ${nodes} no systemd of their own; ${cure})`,
+        `/usr/bin/timedatectl exited with 1 (timedatectl: process nodes use the host's clock (set-ntp); ${cure})`,
+        `/bin/sh exited with 4 (docker: ${nodes} no container engine; ${cure})`,
+        `/bin/sh exited with 1 (loginctl: ${nodes} no systemd; ${cure})`,
         `exited with 1 (kexec: ${nodes} no kernel of their own; ${cure})`,
         '/bin/sh exited with 5',
       ]);

@@ -26,35 +26,35 @@ describe('the reason why there are no name spaces', () => {
     [
       { [appArmor]: '1' },
       false,
-      'this machine refuses name spaces (kernel.apparmor_restrict_unprivileged_userns=1): ' +
+      'this machine does not allow namespaces (kernel.apparmor_restrict_unprivileged_userns=1): ' +
         'sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0',
     ],
     [
       { '/proc/sys/kernel/unprivileged_userns_clone': '0' },
       false,
-      'this machine refuses name spaces (kernel.unprivileged_userns_clone=0): ' +
+      'this machine does not allow namespaces (kernel.unprivileged_userns_clone=0): ' +
         'sudo sysctl -w kernel.unprivileged_userns_clone=1',
     ],
     [
       { [appArmor]: '1', '/proc/sys/user/max_user_namespaces': '0' },
       true,
-      'this machine refuses name spaces (user.max_user_namespaces=0): ' +
+      'this machine does not allow namespaces (user.max_user_namespaces=0): ' +
         'sudo sysctl -w user.max_user_namespaces=15000',
     ],
     [
       { '/.dockerenv': '' },
       true,
-      'the container that Corral runs in refuses name spaces (unshare: no): start it with ' +
+      'the container that Corral runs in does not allow namespaces (unshare: no): start it with ' +
         '--security-opt seccomp=unconfined --security-opt apparmor=unconfined ' +
         '--security-opt systempaths=unconfined',
     ],
-    [{}, true, 'this machine refuses name spaces (unshare: no)'],
+    [{}, true, 'this machine does not allow namespaces (unshare: no)'],
   ])('%j, root: %s', (files, isRoot, reason) => {
     expect(whyRefused('unshare: no\nmore', readFrom(files), isRoot)).toBe(reason);
   });
 
   it('is a missing program where one is missing', () => {
-    const missing = 'there is no unshare on this machine: install util-linux';
+    const missing = 'unshare was not found on this machine: install util-linux';
 
     expect(whyRefused('spawn unshare ENOENT', readFrom({}))).toBe(missing);
     expect(whyRefused('sh: 1: setpriv: not found', readFrom({}))).toContain('no setpriv');
@@ -111,7 +111,7 @@ describe('a node without name spaces', () => {
     );
 
     expect(log('client')).toMatch(/^etcdctl version/);
-    expect((await unit('hidden'))?.reason).toContain('which needs a root of its own');
+    expect((await unit('hidden'))?.reason).toContain('which needs an isolated root file system');
     expect(await unit('own')).toMatchObject({ state: 'inactive', detail: 'done' });
     for (const [name, program] of [
       ['script', '/opt/bin/script'],
@@ -123,7 +123,7 @@ describe('a node without name spaces', () => {
     ] as const) {
       expect(await unit(name)).toMatchObject({
         state: 'skipped',
-        reason: `it runs ${program}, which needs a root of its own: ${reason}`,
+        reason: `it runs ${program}, which needs an isolated root file system: ${reason}`,
       });
       expect(log(name)).toBe('');
     }
@@ -157,7 +157,7 @@ describe('a node whose root cannot be made', () => {
 
     expect(await unit('a')).toMatchObject({
       state: 'skipped',
-      reason: expect.stringMatching(/needs a root of its own: .*EEXIST.*srv/) as string,
+      reason: expect.stringMatching(/needs an isolated root file system: .*EEXIST.*srv/) as string,
     });
     expect(refusals.reason).toBeUndefined();
   });
@@ -179,7 +179,7 @@ ExecStop=${touch}\nExecStopPost=${touch}`,
     if (how === 'restart') {
       process.kill(firstIn(pid), 'SIGKILL');
       await until('it to be refused', async () =>
-        /needs a root of its own: they are refused/.test((await unit('a'))?.reason ?? ''),
+        /needs an isolated root file system: they are refused/.test((await unit('a'))?.reason ?? ''),
       );
     }
     await node.stop();

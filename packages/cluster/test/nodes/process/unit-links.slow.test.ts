@@ -85,7 +85,7 @@ describe('a store, which runs on this machine,', () => {
     expect(await unit('a')).toMatchObject({
       state: 'failed',
       reason: expect.stringContaining(
-        `/srv/data/member is a link to ${folder}, which leads`,
+        `/srv/data/member is a symlink to ${folder}, which is outside the node`,
       ) as string,
     });
     expect(readdirSync(folder)).toEqual([]);

@@ -96,7 +96,7 @@ class Source {
     for (let left = size; left > 0;) {
       if (this.#rest.length === 0) {
         const next = await this.#stream.next();
-        if (next.done === true) throw new ClusterError('E_FAILED', 'the archive ends too early');
+        if (next.done === true) throw new ClusterError('E_FAILED', 'the archive is truncated');
         this.#rest = next.value;
       }
       const piece = this.#rest.subarray(0, left);

@@ -43,7 +43,7 @@ export async function requireNodeImage({ docker }: Engine, image: string): Promi
     });
   const labels = facts.Config.Labels as Readonly<Record<string, string>> | null;
   if (labels?.[imageLabel] === 'node') return;
-  const message = `"${image}" is no image of a node`;
+  const message = `"${image}" is not a node image`;
   throw new ClusterError('E_CONFIG', message, { remedies });
 }
 
@@ -66,8 +66,8 @@ export async function changeImage(
   await former.rename({ name: formerOf(name) });
   await settleImage(place);
   if ((await engine.docker.getContainer(name).inspect()).Id === next.id) return;
-  throw new ClusterError('E_FAILED', 'it was started meanwhile, and keeps the image that it had', {
-    remedies: [`corral node stop ${place.node}${nameFlag(place.key.name)}  # then try again`],
+  throw new ClusterError('E_FAILED', 'the node was started in the meantime, so it keeps its previous image', {
+    remedies: [`corral node stop ${place.node}${nameFlag(place.key.name)}  # then retry`],
   });
 }
 
@@ -168,7 +168,7 @@ async function deleteIn(container: Docker.Container, paths: readonly string[]): 
   if (code !== 0) {
     throw new ClusterError(
       'E_FAILED',
-      `what it deleted cannot be deleted again (exit code ${code})`,
+      `files that the node had deleted could not be deleted from the new image (exit code ${code})`,
     );
   }
   await container.putArchive(Buffer.concat(own), { path: posix.dirname(first) });

@@ -19,12 +19,11 @@ export function checkControlGroups(address: string, { CgroupDriver: driver }: En
   if (driver !== 'none') return;
   throw new ClusterError(
     'E_UNSUPPORTED_SYSTEM',
-    `the Docker engine at ${address} gives containers no control groups (Cgroup Driver: none), ` +
-      'and systemd, the first program of a node, needs them',
+    `the Docker daemon at ${address} does not provide cgroups to containers ` + '(Cgroup Driver: none), but systemd in a container node needs them',
     {
       remedies: [
-        'use the engine of root: DOCKER_HOST=unix:///var/run/docker.sock',
-        'start the engine without root by systemd, on a machine with cgroup v2',
+        "use the system's Docker daemon: DOCKER_HOST=unix:///var/run/docker.sock",
+        'start rootless Docker through systemd, on a machine with cgroup v2',
         withoutEngine,
       ],
     },

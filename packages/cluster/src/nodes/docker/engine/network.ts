@@ -32,9 +32,9 @@ export async function ensureNetwork(
       },
     });
   } catch (error) {
-    throw new ClusterError('E_FAILED', `no network ${subnet}: ${engineMessage(error)}`, {
+    throw new ClusterError('E_FAILED', `cannot create the network ${subnet}: ${engineMessage(error)}`, {
       cause: error,
-      remedies: ['corral gc', 'docker network ls  # shows who has it'],
+      remedies: ['corral gc', 'docker network ls  # shows the existing networks'],
     });
   }
 }
@@ -53,7 +53,7 @@ export async function removeNetwork({ docker }: Engine, name: string): Promise<v
     await network.remove();
   } catch (error) {
     if (statusOf(error) === 404) return;
-    throw new ClusterError('E_FAILED', `network ${name} stays: ${engineMessage(error)}`, {
+    throw new ClusterError('E_FAILED', `cannot remove the network ${name}: ${engineMessage(error)}`, {
       cause: error,
       remedies: ['corral gc'],
     });

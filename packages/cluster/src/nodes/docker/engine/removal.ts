@@ -9,27 +9,27 @@ export function nodeError(node: string, what: string, error: unknown): ClusterEr
   const cannot = `${node} cannot be ${what}: ${message}`;
   const options = { cause: error, details: { node } };
   if (statusOf(error) === undefined && isAway(systemErrorCode(error))) {
-    return new ClusterError('E_NO_DOCKER', `${cannot}: the Docker engine does not answer`, {
+    return new ClusterError('E_NO_DOCKER', `${cannot}: the Docker daemon is not responding`, {
       ...options,
-      remedies: ['start Docker: the nodes come back with it'],
+      remedies: ['start Docker: the nodes restart with it'],
     });
   }
   if (/port is already allocated|address already in use/i.test(message)) {
     return new ClusterError('E_PORT_TAKEN', cannot, {
       ...options,
-      remedies: ['ss -ltnp  # shows who has the port: stop it, then try again'],
+      remedies: ['ss -ltnp  # shows which process uses the port: stop it, then retry'],
     });
   }
   if (/no space left/i.test(message)) {
     return new ClusterError('E_DISK_LOW', cannot, {
       ...options,
-      remedies: ['corral gc', 'docker system df  # shows what takes the space'],
+      remedies: ['corral gc', 'docker system df  # shows what uses the space'],
     });
   }
   if (/no such image/i.test(message)) {
     return new ClusterError('E_IMAGE_MISSING', cannot, {
       ...options,
-      remedies: ['corral image build node  # then try again'],
+      remedies: ['corral image build node  # then retry'],
     });
   }
   return new ClusterError('E_FAILED', cannot, options);

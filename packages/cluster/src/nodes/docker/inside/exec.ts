@@ -39,7 +39,7 @@ export async function execIn(
     const { ExitCode: code } = await exec.inspect();
     return { code: code ?? -1, stdout: stdout.text(), stderr: stderr.text() };
   } catch (error) {
-    throw new ClusterError('E_FAILED', `${words[0] ?? ''} cannot run: ${engineMessage(error)}`, {
+    throw new ClusterError('E_FAILED', `cannot run ${words[0] ?? ''}: ${engineMessage(error)}`, {
       cause: error,
     });
   }

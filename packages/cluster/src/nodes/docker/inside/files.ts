@@ -155,7 +155,7 @@ export class DockerFiles implements FileSide {
   #failed(error: unknown): ClusterError {
     if (error instanceof ClusterError) return error;
     const { node } = this.#options;
-    return new ClusterError('E_FAILED', `files of ${node}: ${engineMessage(error)}`, {
+    return new ClusterError('E_FAILED', `cannot access the files of ${node}: ${engineMessage(error)}`, {
       cause: error,
     });
   }

@@ -120,7 +120,7 @@ export class Journal {
       const isOwnFailure = typeof code === 'number' && code < notRun;
       if (isOwnFailure || systemClock.now() >= deadline) {
         if (typeof code !== 'number') throw code;
-        throw unreadable(this.#options.node, `journalctl ended with ${code}: ${err.text().trim()}`);
+        throw unreadable(this.#options.node, `journalctl exited with ${code}: ${err.text().trim()}`);
       }
       await systemClock.sleep(dyingPauseMs);
     }
@@ -173,7 +173,7 @@ function isGone(container: Docker.Container): Promise<boolean> {
 
 function unreadable(node: string, cause: unknown): ClusterError {
   const why = typeof cause === 'string' ? cause : engineMessage(cause);
-  return new ClusterError('E_FAILED', `the journal of ${node}: ${why}`, { cause });
+  return new ClusterError('E_FAILED', `cannot read the journal of ${node}: ${why}`, { cause });
 }
 
 class WholeJournal implements LogSource {

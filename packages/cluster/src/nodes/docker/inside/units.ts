@@ -37,7 +37,7 @@ export function readUnits(text: string): readonly UnitFacts[] {
     if (state === 'inactive' && condition === '-') return [];
     if (state === 'failed') return [{ name, state, reason: `${sub}, ${result}` }];
     if (state === 'activating' && sub === 'auto-restart') {
-      const reason = `it ended (${result})${status === '' ? '' : `: ${status}`}`;
+      const reason = `it exited (${result})${status === '' ? '' : `: ${status}`}`;
       return [{ name, state, detail: 'restarting', reason }];
     }
     if (['active', 'activating'].includes(state) && status !== '')

@@ -146,7 +146,7 @@ async function exitCodeOf(exec: Docker.Exec): Promise<number> {
       const { Running, ExitCode } = await exec.inspect();
       return Running ? undefined : (ExitCode ?? 0);
     },
-    { clock: systemClock, what: 'the end of the program', timeoutMs: 60_000, intervalMs: 5 },
+    { clock: systemClock, what: 'the command to exit', timeoutMs: 60_000, intervalMs: 5 },
   );
 }
 

@@ -104,13 +104,12 @@ export class DockerLinks {
     if (!results.some((result) => result?.code === connectionsStay)) return;
     throw new ClusterError(
       'E_FAULT_UNAVAILABLE',
-      "reset is not available here, because this machine's kernel cannot end connections of others " +
-        '(it has no INET_DIAG_DESTROY, as that of WSL2)',
+      "reset is not available here, because this machine's kernel cannot close the connections " + 'of other processes (it lacks INET_DIAG_DESTROY, as the WSL2 kernel does)',
       {
         details: { fault: 'reset' },
         remedies: [
-          `corral fault partition ${from} / ${to} --for 2s${flag}  # cuts them`,
-          'corral up OTHER-NAME --runtime process  # has resets',
+          `corral fault partition ${from} / ${to} --for 2s${flag}  # cuts the link instead`,
+          'corral up OTHER-NAME --runtime process  # supports resets',
         ],
       },
     );
@@ -147,7 +146,7 @@ exit $filter`;
     if (result === undefined || result.code === 0) return;
     throw new ClusterError(
       'E_FAILED',
-      `the links of ${name} cannot be set: ${result.stderr.trim() || `code ${result.code}`}`,
+      `cannot apply the link rules of ${name}: ${result.stderr.trim() || `exit code ${result.code}`}`,
     );
   }
 
@@ -171,14 +170,13 @@ exit $filter`;
     if (result === undefined || result.code === 0) return;
     throw new ClusterError(
       'E_FAULT_UNAVAILABLE',
-      "delay is not available here, because this machine's kernel has no netem " +
-        `(${result.stdout.trim().split('\n')[0] ?? ''}); a rate is`,
+      "delay is not available here, because this machine's kernel has no netem " + `(${result.stdout.trim().split('\n')[0] ?? ''}); a rate limit is available`,
       {
         details: { fault: 'slow' },
         remedies: [
           `corral fault slow ${from}:${to} --rate 64kbit${nameFlag(this.#plan.name)}`,
-          'sudo modprobe sch_netem  # where the kernel has it as a module',
-          'corral up OTHER-NAME --runtime process  # has delays',
+          'sudo modprobe sch_netem  # if the kernel has it as a module',
+          'corral up OTHER-NAME --runtime process  # supports delays',
         ],
       },
     );

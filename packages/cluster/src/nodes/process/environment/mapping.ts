@@ -54,8 +54,7 @@ function checkFolder(root: string, folder: string): void {
   const { link, to } = found;
   throw new UnitError(
     'E_UNIT_START',
-    `${link} is a link to ${to}, which leads out of the node: its servers run on this machine. ` +
-      'Put a folder there, or a relative link',
+    `${link} is a symlink to ${to}, which is outside the node, because the node's servers ` + 'run on the host. Replace it with a directory or a relative symlink',
   );
 }
 
@@ -181,7 +180,7 @@ export function codeNotRun(
     .filter(({ path }) => existsSync(resolveBelow(root, path)))
     .map(
       ({ name, path }): Hint =>
-        `${path} is not run; to put other code into a node: corral dev ${name}${nameFlag(cluster)}`,
+        `${path} is ignored; to run your own code on a node: corral dev ${name}${nameFlag(cluster)}`,
     );
 }
 

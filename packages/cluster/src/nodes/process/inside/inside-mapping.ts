@@ -31,7 +31,7 @@ export function insideMapping(options: InsideOptions): InsideMapping {
   const problem = (path: string, words: readonly string[]): string | undefined =>
     holder.problem === undefined || staysOutside(path, words)
       ? undefined
-      : `it runs ${path}, which needs a root of its own: ${holder.problem}`;
+      : `it runs ${path}, which needs an isolated root file system: ${holder.problem}`;
   return {
     runsInside: (path, words) => !staysOutside(path, words),
     problem,

@@ -182,10 +182,10 @@ export async function requireNameSpaces(plan: ClusterPlan): Promise<void> {
   } catch (error) {
     if (!(error instanceof NoNameSpaces)) throw error;
     const own = upCommand({ ...specOf(plan), store: undefined });
-    const message = `a real etcd runs in name spaces of its node, and ${error.message}`;
+    const message = `a real etcd must run in the namespaces of its node, but ${error.message}`;
     throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
       cause: error,
-      remedies: [`${own}  # with Corral's own store, which needs none`],
+      remedies: [`${own}  # uses Corral's etcd, which needs no namespaces`],
     });
   }
 }
@@ -231,21 +231,21 @@ export function whyRefused(
     problem,
   );
   if (missing !== null) {
-    return `there is no ${missing[1]} on this machine: install util-linux`;
+    return `${missing[1]} was not found on this machine: install util-linux`;
   }
   const found = refusingSettings.find(
     ({ file, refuses, spares }) => read(file) === refuses && !(isRoot && spares === 'root'),
   );
   if (found !== undefined) {
     const { name, refuses, allows } = found;
-    return `this machine refuses name spaces (${name}=${refuses}): sudo sysctl -w ${name}=${allows}` satisfies Hint;
+    return `this machine does not allow namespaces (${name}=${refuses}): sudo sysctl -w ${name}=${allows}` satisfies Hint;
   }
   const said = problem.split('\n').at(0) ?? '';
   const isContainer = read('/.dockerenv') !== undefined || read('/run/.containerenv') !== undefined;
-  if (!isContainer) return `this machine refuses name spaces (${said})`;
+  if (!isContainer) return `this machine does not allow namespaces (${said})`;
   const options = ['seccomp=unconfined', 'apparmor=unconfined', 'systempaths=unconfined'];
   const cure = options.map((option) => `--security-opt ${option}`).join(' ');
-  return `the container that Corral runs in refuses name spaces (${said}): start it with ${cure}`;
+  return `the container that Corral runs in does not allow namespaces (${said}): start it with ${cure}`;
 }
 
 function readSetting(path: string): string | undefined {

@@ -146,7 +146,7 @@ export class NodeHolder {
       return this.#holder;
     } catch (error) {
       if (error instanceof NoNameSpaces) refusals.reason = error.message;
-      else this.#ownProblem = `the root of this node cannot be made (${errorMessage(error)})`;
+      else this.#ownProblem = `cannot create the root file system of this node (${errorMessage(error)})`;
       return undefined;
     }
   }

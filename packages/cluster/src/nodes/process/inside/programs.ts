@@ -10,7 +10,7 @@ import { refuse } from './refused-calls.js';
 
 /** Why a program is refused, by its name. */
 const refused: Readonly<Record<string, readonly string[]>> = {
-  'no systemd of their own': [
+  'no systemd': [
     'loginctl',
     'localectl',
     'machinectl',
@@ -22,7 +22,7 @@ const refused: Readonly<Record<string, readonly string[]>> = {
     'telinit',
   ],
   'no kernel of their own': ['kexec'],
-  'no container engine of their own': [
+  'no container engine': [
     'docker',
     'dockerd',
     'rkt',
@@ -44,7 +44,7 @@ case $1 in
   -d | --domain) sed -n 's/^[^.]*[.]//p' /proc/sys/kernel/hostname ;;
   -i | --ip-address | -I | --all-ip-addresses) cat ${ownPlace}/address ;;
   -F | --file) exec "$0" "$(sed '/^#/d;/^$/d;q' "$2")" ;;
-  -*) echo "hostname: $1 is not known on nodes that are plain processes" >&2; exit 1 ;;
+  -*) echo "hostname: $1 is not supported on process nodes" >&2; exit 1 ;;
   *)
     if ! { echo "$1" 1<>${ownPlace}/hostname; } 2>/dev/null; then
       echo 'hostname: only root may change it' >&2
@@ -65,7 +65,7 @@ case $1 in
   set-hostname | hostname)
     if [ -n "$2" ]; then hostname "$2" && echo "$2" >/etc/hostname; else hostname; fi ;;
   '' | status) echo "   Static hostname: $(cat /etc/hostname)" ;;
-  *) refuse "hostnamectl: $1 needs a systemd; use --runtime docker" ;;
+  *) refuse "hostnamectl: $1 needs systemd; use --runtime docker" ;;
 esac
 `;
 
@@ -74,12 +74,12 @@ ${refuse}
 zones=/usr/share/zoneinfo
 case $1 in
   set-timezone)
-    if [ ! -f "$zones/$2" ]; then echo "timedatectl: no time zone '$2'" >&2; exit 1; fi
+    if [ ! -f "$zones/$2" ]; then echo "timedatectl: unknown time zone '$2'" >&2; exit 1; fi
     ln -sfn "..$zones/$2" /etc/localtime ;;
   list-timezones) cd "$zones" && find [A-Z]* -type f | sort ;;
   '' | status | show) date '+      Local time: %a %F %T %Z' ;;
   *)
-    refuse "timedatectl: nodes that are plain processes have this machine's clock ($1); use --runtime docker" ;;
+    refuse "timedatectl: process nodes use the host's clock ($1); use --runtime docker" ;;
 esac
 `;
 
@@ -102,9 +102,9 @@ while (defined($_ = shift @ARGV)) {
   elsif (/^--booted$/) { exit 1 }
   elsif (/^--(no-block|uid=.*)$/s) { }
   elsif (/^\\w+=/) { push @notes, $_ }
-  else { die "systemd-notify: $_ is not known on nodes that are plain processes\\n" }
+  else { die "systemd-notify: $_ is not supported on process nodes\\n" }
 }
-die "systemd-notify: there is nothing to say\\n" unless @notes;
+die "systemd-notify: no status to send\\n" unless @notes;
 my $path = $ENV{NOTIFY_SOCKET};
 die "systemd-notify: no NOTIFY_SOCKET: the unit has neither Type=notify nor NotifyAccess=\\n" unless $path;
 socket(my $socket, PF_UNIX, SOCK_DGRAM, 0) or die "systemd-notify: $!\\n";
@@ -115,7 +115,7 @@ send($socket, join("\\n", @notes), 0, pack_sockaddr_un($path)) or die "systemd-n
 const node = `#!/bin/sh\nexec ${ownPlace}/node "$@"\n`;
 
 function refusal(name: string, why: string): string {
-  const text = `${name}: nodes that are plain processes have ${why}; use --runtime docker`;
+  const text = `${name}: process nodes have ${why}; use --runtime docker`;
   return `#!/bin/sh\n${refuse}\nrefuse '${text}'\n`;
 }
 
@@ -182,7 +182,7 @@ function atOnce(command: string): string {
 for word; do
   case $word in
     -f | -ff | --force | -n | --no-sync | -d | --no-wtmp | --no-wall) ;;
-    *) echo "$0: $word is not known on nodes that are plain processes" >&2; exit 1 ;;
+    *) echo "$0: $word is not supported on process nodes" >&2; exit 1 ;;
   esac
 done
 exec ${command}
@@ -198,7 +198,7 @@ while [ $# -gt 0 ]; do
     -r | --reboot) verb=reboot ;;
     -h | -P | -H | --halt | --poweroff | --no-wall) ;;
     now | +0) break ;;
-    *) echo "$0: $1 is not known on nodes that are plain processes; try: shutdown -r now" >&2; exit 1 ;;
+    *) echo "$0: $1 is not supported on process nodes; try: shutdown -r now" >&2; exit 1 ;;
   esac
   shift
 done

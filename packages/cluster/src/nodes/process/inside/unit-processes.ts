@@ -55,7 +55,7 @@ export class UnitProcesses implements Processes {
     if (holder === undefined) {
       // Somebody ended them; the next start finds new ones.
       void this.#holder.prepare();
-      const problem = 'the name spaces of the node are gone';
+      const problem = 'the namespaces of the node no longer exist';
       return {
         pid: undefined,
         exited: Promise.resolve({ code: exitExec, signal: null, problem }),
@@ -209,8 +209,8 @@ function commandScript(request: ProcessRequest, setup = ''): string {
 cd ${quote(workingDirectory)} || fail ${quote(`${workingDirectory} cannot be entered`)} 200
 set -- ${[file, ...words].map(quote).join(' ')}
 if [ ! -e "$1" ] && [ -e ${quote(own)} ]; then shift; set -- ${quote(own)} "$@"; fi
-[ -e "$1" ] || fail ${quote(`there is no ${file} on the node`)} ${exitExec}
-[ -x "$1" ] && [ ! -d "$1" ] || fail ${quote(`${file} is no program`)} ${exitExec}
+[ -e "$1" ] || fail ${quote(`${file} does not exist on the node`)} ${exitExec}
+[ -x "$1" ] && [ ! -d "$1" ] || fail ${quote(`${file} is not executable`)} ${exitExec}
 ${setup}
 echo run >&${pipe}
 exec ${pipe}>&-
