@@ -7,6 +7,7 @@ import {
   CallError,
   ClusterError,
   UnprovenError,
+  describeLimit,
   errorMessage,
   sendCall,
   serveCalls,
@@ -18,6 +19,8 @@ import { knownKeeper } from './known-keeper.js';
 
 /** A keeper that is well answers at once, also on a busy machine. */
 const proofWithinMs = 10_000;
+/** The keeper closes the connection on a longer call (`serveCalls`), which would look as if it were not running. */
+const callLengthMax = 4 * 1024 * 1024;
 
 /** Rejects with EADDRINUSE when another keeper holds the cluster. */
 export async function serveControl(state: ClusterState, handler: CallHandler): Promise<CallServer> {
@@ -53,6 +56,11 @@ export async function callKeeper(
   params: Call['params'] = {},
   options: CallOptions = {},
 ): Promise<unknown> {
+  if (JSON.stringify(params).length > callLengthMax) {
+    const limit = describeLimit(callLengthMax);
+    const message = `the "${method}" request to the cluster daemon is larger than the limit of ${limit}`;
+    throw new ClusterError('E_FAILED', message);
+  }
   const secret = (): string => {
     try {
       return state.secret();
@@ -118,7 +126,8 @@ export function otherProgram(state: ClusterState): ClusterError {
   const address = state.socketPath().replace('\0', '@');
   return new ClusterError(
     'E_FAILED',
-    `another process is listening on the socket of the cluster daemon of "${state.name}": ` + "it does not know the cluster's secret, so no command was sent to it",
+    `another process is listening on the socket of the cluster daemon of "${state.name}": ` +
+      "it does not know the cluster's secret, so no command was sent to it",
     {
       details: { address },
       remedies: [
@@ -130,11 +139,15 @@ export function otherProgram(state: ClusterState): ClusterError {
 }
 
 function keeperGone(state: ClusterState): ClusterError {
-  return new ClusterError('E_KEEPER_GONE', `the cluster daemon is not running for the cluster in ${state.folder}`, {
-    details: { log: state.lastKeeperLines(3) },
-    remedies: [
-      `corral start ${state.name}  # restarts the cluster`,
-      `corral down ${state.name}  # removes it`,
-    ],
-  });
+  return new ClusterError(
+    'E_KEEPER_GONE',
+    `the cluster daemon is not running for the cluster in ${state.folder}`,
+    {
+      details: { log: state.lastKeeperLines(3) },
+      remedies: [
+        `corral start ${state.name}  # restarts the cluster`,
+        `corral down ${state.name}  # removes it`,
+      ],
+    },
+  );
 }

@@ -59,6 +59,18 @@ describe('the control socket', () => {
     expect(error).toMatchObject({ code: 'E_UNKNOWN_NODE', message: 'no node "x"', ...options });
   });
 
+  it('refuses an oversized request, naming the limit', async () => {
+    const state = newState();
+    await serve(state, () => Promise.resolve('accepted'));
+    const send = (length: number) => callKeeper(state, 'dev', { text: 'x'.repeat(length) });
+
+    expect(await send(4_000_000)).toBe('accepted');
+    await expect(send(5_000_000)).rejects.toMatchObject({
+      code: 'E_FAILED',
+      message: 'the "dev" request to the cluster daemon is larger than the limit of 4 MiB',
+    });
+  });
+
   it('names the cure where a keeper of an older version lacks a call', async () => {
     const state = newState();
     await serve(state, ({ method }) =>
@@ -203,7 +215,9 @@ describe('the control socket', () => {
 
     expect(await hasKeeper(state)).toBe(false);
     expect(error).toMatchObject({ code: 'E_KEEPER_GONE' });
-    expect((error as ClusterError).message).toContain('the cluster daemon is not running for the cluster in');
+    expect((error as ClusterError).message).toContain(
+      'the cluster daemon is not running for the cluster in',
+    );
     expect((error as ClusterError).remedies).toEqual([
       'corral start demo  # restarts the cluster',
       'corral down demo  # removes it',

@@ -1,6 +1,6 @@
 // The Docker engine: where it is looked for, whether it answers and may be used, and its errors in
 // our words. The only place that makes a connection; dockerode is loaded when one is asked for.
-import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
@@ -12,6 +12,7 @@ import {
   systemErrorCode,
   unbracketed,
 } from '@corral/kit';
+import { readDockerFile } from './docker-files.js';
 import { askOldestApi, askVersions } from './engine-version.js';
 import type { Versions } from './engine-version.js';
 import { placesToTry } from './places.js';
@@ -124,7 +125,8 @@ function checkAge(address: string, { version, apiVersion }: Versions): void {
   if (compareVersions(apiVersion, apiMin) < 0) {
     throw new ClusterError(
       'E_DOCKER_OLD',
-      `the Docker daemon at ${address} is version ${version} (API ${apiVersion}), but Corral ` + `needs 20.10 (API ${apiMin}) or later for private cgroup namespaces`,
+      `the Docker daemon at ${address} is version ${version} (API ${apiVersion}), but Corral ` +
+        `needs 20.10 (API ${apiMin}) or later for private cgroup namespaces`,
       { remedies: ['upgrade Docker', withoutEngine] },
     );
   }
@@ -168,7 +170,7 @@ function connectionOf(address: string, settings: EngineSettings = {}): Docker.Do
   const folder = settings['DOCKER_CERT_PATH'] ?? '';
   const read = (name: string): string => {
     const file = join(folder, name);
-    return folder !== '' && existsSync(file) ? readFileSync(file, 'utf8') : '';
+    return folder !== '' && existsSync(file) ? readDockerFile(file) : '';
   };
   const keys = { ca: read('ca.pem'), cert: read('cert.pem'), key: read('key.pem') };
   const agent = isVerified ? {} : { agent: new Agent({ rejectUnauthorized: false }) };
@@ -217,7 +219,7 @@ function reasonOf({ address, settings = {}, error }: Attempt): string {
 }
 
 function describeOwner(path: string): string {
-  if (!existsSync(path)) return 'unseen';
+  if (!existsSync(path)) return 'owner unknown';
   const { uid, gid, mode } = statSync(path);
   return `owner ${uid}:${gid}, mode 0${(mode & 0o777).toString(8)}`;
 }

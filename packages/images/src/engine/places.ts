@@ -1,9 +1,10 @@
 // Where an engine is looked for, by the rules of the docker command: what somebody has chosen is tried alone, and only
 // where nothing was chosen the usual sockets are.
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ClusterError, ownHome, ownUserId, systemErrorCode } from '@corral/kit';
+import { readDockerFile } from './docker-files.js';
 import { outerDockerHost } from './docker-host.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -99,11 +100,12 @@ type Endpoint = { readonly Host?: string; readonly SkipTLSVerify?: boolean };
 
 function readEndpoint(file: string, refuse: (why: string) => never): Endpoint {
   try {
-    const meta = JSON.parse(readFileSync(file, 'utf8')) as {
+    const meta = JSON.parse(readDockerFile(file)) as {
       readonly Endpoints?: { readonly docker?: Endpoint };
     };
     return meta.Endpoints?.docker ?? {};
   } catch (error) {
+    if (error instanceof ClusterError) throw error;
     const isMissing = systemErrorCode(error) === 'ENOENT';
     return refuse(isMissing ? 'does not exist' : `cannot be read from ${file}`);
   }
@@ -112,9 +114,11 @@ function readEndpoint(file: string, refuse: (why: string) => never): Endpoint {
 /** Docker, too, takes a configuration that it cannot read for none. */
 function currentContext(folder: string): string | undefined {
   try {
-    const text = readFileSync(join(folder, 'config.json'), 'utf8');
+    const text = readDockerFile(join(folder, 'config.json'));
     return (JSON.parse(text) as { readonly currentContext?: string }).currentContext;
-  } catch {
+  } catch (error) {
+    // An oversized file may be valid and choose another daemon.
+    if (error instanceof ClusterError) throw error;
     return undefined;
   }
 }

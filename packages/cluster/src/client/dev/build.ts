@@ -1,11 +1,11 @@
 // Builds a component from a working tree: one file, straight from the TypeScript sources, in a
 // fraction of a second. Types are looked at elsewhere (type-check.ts), if at all.
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { createRequire } from 'node:module';
-import { ClusterError, errorMessage, shellWord } from '@corral/kit';
+import { ClusterError, errorMessage, readLimitedSync, shellWord } from '@corral/kit';
 import type * as Rolldown from 'rolldown';
 import { stampCode } from '../../model/programs/code-files.js';
 import type { Component } from '../../keeper/dev/components.js';
@@ -32,6 +32,7 @@ const marker = 'packages/kv-raft/src/main.ts';
 const entryName = 'corral:entry';
 /** That of tsconfig.base.json: the oldest Node that runs Corral knows no more. */
 const target = 'es2023';
+const manifestBytesMax = 1024 * 1024;
 
 /**
  * The working tree that holds `from`, which is a folder; of a file of this installation the tree
@@ -46,7 +47,12 @@ export function findTree(from: string): string {
   throw new ClusterError(
     'E_DEV_TREE',
     `${start} is not inside a Corral working tree: ${marker} was not found`,
-    { remedies: ['pass the directory of a Corral clone: --from DIR', 'run the command in a Corral clone, after npm ci'] },
+    {
+      remedies: [
+        'pass the directory of a Corral clone: --from DIR',
+        'run the command in a Corral clone, after npm ci',
+      ],
+    },
   );
 }
 
@@ -121,11 +127,19 @@ function sourceOf(tree: string, name: string, subpath: string): string | null {
   const folder = join(tree, 'packages', name);
   const manifest = join(folder, 'package.json');
   if (!existsSync(manifest)) return null;
-  const { exports = {} } = JSON.parse(readFileSync(manifest, 'utf8')) as {
+  const { exports = {} } = JSON.parse(readManifest(manifest)) as {
     readonly exports?: Readonly<Record<string, { readonly '@corral/source'?: string }>>;
   };
   const source = exports[subpath]?.['@corral/source'];
   return source === undefined ? null : join(folder, source);
+}
+
+function readManifest(file: string): string {
+  try {
+    return readLimitedSync(file, manifestBytesMax).toString('utf8');
+  } catch (error) {
+    throw new Error(`cannot read ${file}: ${errorMessage(error)}`, { cause: error });
+  }
 }
 
 async function loadRolldown(tree: string): Promise<typeof Rolldown> {

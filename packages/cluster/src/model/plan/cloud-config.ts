@@ -1,16 +1,19 @@
 // All that a cluster needs of a node's cloud-config: the file as it is saved, its text with the node's
 // addresses, its mistakes, its host name.
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { allFindings, parseUserData, rules, substitute, userDataText } from '@corral/cloudinit';
 import type { Finding, UserData } from '@corral/cloudinit';
-import { ClusterError, errorMessage } from '@corral/kit';
+import { ClusterError, errorMessage, readLimitedSync } from '@corral/kit';
 import type { CloudConfigFile, ClusterSpec, NodePlan, PlanWarning } from './cluster-plan.js';
+
+/** The same limit as that of coreos-cloudinit. */
+const bytesMax = 1024 * 1024;
 
 /** `file` is what people call it. Throws ClusterError E_CLOUD_CONFIG. */
 export function readCloudConfig(file: string, path: string = resolve(file)): CloudConfigFile {
   try {
-    const text = userDataText(readFileSync(path));
+    const text = userDataText(readLimitedSync(path, bytesMax));
     // A pipe cannot be read again, nor what a shell has opened for this process alone.
     const lasts = statSync(path).isFile() && !/^\/(dev|proc)\//.test(path);
     return lasts ? { file, text, path } : { file, text };
@@ -108,12 +111,13 @@ export function placeOf({ cloudConfig: { file, text } }: NodePlan, variable: str
   const option = variable.replace('ETCD_', '').toLowerCase().replaceAll('_', '[-_]');
   const key = (name: string): RegExp => new RegExp(`(^|[\\s#{,"'])${name}["']?\\s*:`);
   const isComment = (line: string): boolean => /^\s*#/.test(line);
-  const section = lines.findIndex((line) => !isComment(line) && key('etcd2?').test(line));
+  const [sectionKey, optionKey] = [key('etcd2?'), key(option)];
+  const section = lines.findIndex((line) => !isComment(line) && sectionKey.test(line));
   const from = Math.max(0, section);
   const places = [
-    lines.findIndex((line, i) => i >= from && !isComment(line) && key(option).test(line)),
+    lines.findIndex((line, i) => i >= from && !isComment(line) && optionKey.test(line)),
     lines.findIndex((line) => !isComment(line) && line.includes(`${variable}=`)),
-    lines.findIndex((line, i) => i >= from && isComment(line) && key(option).test(line)),
+    lines.findIndex((line, i) => i >= from && isComment(line) && optionKey.test(line)),
     section,
   ];
   const place = places.find((one) => one >= 0);

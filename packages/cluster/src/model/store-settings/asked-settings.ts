@@ -85,7 +85,9 @@ export function checkSet(spec: ClusterSpec, commandWith: CommandWith): void {
     const judged = judgeSetting(name, value, store);
     if (judged.kind === 'wrong') throw refusal([name, value], `must be ${judged.wanted}`);
     if (judged.kind === 'own') {
-      throw refusal([name, value], 'this setting is different for each member', ['set it in a cloud-config']);
+      throw refusal([name, value], 'this setting is different for each member', [
+        'set it in a cloud-config',
+      ]);
     }
     // The store would read an empty value as 2.3, which is not the default of a new cluster.
     if (variableOf(name) === defaultsVariable && value === '' && store === 'corral') {
@@ -170,7 +172,8 @@ function whyIdle(
   if (name.startsWith('proxy-')) {
     return "--set applies to members, and only proxies read this setting. Set it in the workers' cloud-config";
   }
-  if (name === 'bump-revision' && from === undefined) return 'it only applies to data imported with --from';
+  if (name === 'bump-revision' && from === undefined)
+    return 'it only applies to data imported with --from';
   const urls = nodes.map(nodeUrls).flatMap(({ client, peer }) => [...client, ...peer]);
   if (ofTls.test(name) && !urls.some((url) => url.startsWith('https:'))) {
     return 'no member listens on an https URL. Set the URLs in a cloud-config';
@@ -181,13 +184,16 @@ function whyIdle(
 const ofTls = /^((peer-)?(auto-tls|client-cert-auth)|tls-.*|cipher-suites|self-signed-.*)$/;
 const withoutV3 = 'the members read it only when they serve the v3 API';
 
+/** More than etcd has settings. Finding a variable's line scans the whole file, so later ones get no line number. */
+const locatedMax = 250;
+
 function inspectMember(node: NodePlan, set: Settings, store: StoreKind): readonly PlanWarning[] {
   const inFiles = storeFileVariables(node);
   const asked = variablesOf(set);
   const own = new Map([...storeSettings(node).variables, ...inFiles]);
   const told = [...own].filter(([variable]) => variable.startsWith('ETCD_'));
-  const warnings = told.flatMap(([variable, value]): readonly PlanWarning[] => {
-    const place = placeOf(node, variable);
+  const warnings = told.flatMap(([variable, value], i): readonly PlanWarning[] => {
+    const place = i < locatedMax ? placeOf(node, variable) : node.cloudConfig.file;
     const setting = `${place} ${variable}=${value}`;
     if (asked[variable] !== undefined) {
       return inFiles.has(variable) ? [{ text: `${setting} overrides --set` }] : [];

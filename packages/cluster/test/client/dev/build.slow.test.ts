@@ -68,6 +68,15 @@ describe('a component', () => {
     expect(third.text).toBe(first.text);
   });
 
+  it('is refused when a package.json of the tree is oversized', async () => {
+    const { folder, write } = smallTree();
+    write('packages/kit/package.json', '{}'.padEnd(1024 * 1024 + 1));
+
+    await expect(buildComponent(store, folder)).rejects.toThrow(
+      /kit\/package\.json: larger than the limit of 1 MiB/,
+    );
+  });
+
   it('with errors of types is built all the same', async () => {
     const { folder, write } = smallTree();
     write('packages/kit/src/greeting.ts', `export const greeting: number = 'hello';\n`);

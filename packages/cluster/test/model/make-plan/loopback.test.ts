@@ -33,3 +33,18 @@ it('units that ask the loopback address for the store are told, with the line an
       'use $private_ipv4:4001, or --runtime docker',
   ]);
 });
+
+it('lists the first 100 such lines of a file, and counts the rest', () => {
+  const more = Array.from(
+    { length: 103 },
+    (_, i) => `        ExecStop=/bin/a localhost:2379/${i}\n`,
+  );
+  const central = { file: 'a.yaml', text: text + more.join('') };
+
+  const warnings = planOf({ cloudConfigs: { central } }).nodes.flatMap(loopbackWarnings);
+
+  expect(warnings.slice(99)).toEqual([
+    expect.stringMatching(/^a\.yaml:116 localhost:2379 /),
+    'a.yaml: 5 more lines use the loopback address for the store',
+  ]);
+});

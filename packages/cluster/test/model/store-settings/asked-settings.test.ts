@@ -121,6 +121,14 @@ describe('a setting of the cluster', () => {
 });
 
 describe('a setting in a cloud-config', () => {
+  it('is reported without a line number once there are more than etcd has', () => {
+    const warnings = warningsOf(Array.from({ length: 300 }, (_, i) => `Environment=ETCD_X${i}=1`));
+
+    expect(warnings).toHaveLength(300);
+    expect(warnings[0]).toMatch(/^c\.yaml:14 ETCD_X0=1 /);
+    expect(warnings[299]).toMatch(/^c\.yaml ETCD_X299=1 /);
+  });
+
   it.each([
     [['Environment=ETCD_MAX_TXN_OPS=9'], []],
     [['Environment=ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379'], []],

@@ -1,0 +1,32 @@
+// A cloud-config is read only up to its size limit.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { readCloudConfig } from '../../../src/model/plan/cloud-config.js';
+import { temporaryFolder } from '../../support/folder.js';
+import { refusalOf } from '../../support/refusal.js';
+
+const limit = 1024 * 1024;
+
+function fileOfSize(bytes: number): string {
+  const path = join(temporaryFolder(), 'a.yaml');
+  writeFileSync(path, '#cloud-config\n#'.padEnd(bytes, '-'));
+  return path;
+}
+
+it('reads a file of exactly 1 MiB', () => {
+  expect(readCloudConfig(fileOfSize(limit)).text).toHaveLength(limit);
+});
+
+it('refuses a larger file, naming it and the limit', () => {
+  expect(refusalOf(() => readCloudConfig('a.yaml', fileOfSize(limit + 1)))).toMatchObject({
+    code: 'E_CLOUD_CONFIG',
+    message: 'cannot read a.yaml: larger than the limit of 1 MiB',
+  });
+});
+
+it('refuses endless input', () => {
+  expect(refusalOf(() => readCloudConfig('/dev/zero')).message).toBe(
+    'cannot read /dev/zero: larger than the limit of 1 MiB',
+  );
+});

@@ -1,0 +1,17 @@
+// Reads the files of the docker command, whose location users choose with DOCKER_CONFIG and DOCKER_CERT_PATH.
+import { ClusterError, TooLargeError, readLimitedSync } from '@corral/kit';
+
+const bytesMax = 16 * 1024 * 1024;
+
+/** Throws ClusterError E_NO_DOCKER for a file past the limit, and otherwise the system's error. */
+export function readDockerFile(file: string): string {
+  try {
+    return readLimitedSync(file, bytesMax).toString('utf8');
+  } catch (error) {
+    if (!(error instanceof TooLargeError)) throw error;
+    throw new ClusterError('E_NO_DOCKER', `cannot read ${file}: ${error.message}`, {
+      cause: error,
+      remedies: ['check DOCKER_CONFIG and DOCKER_CERT_PATH', 'use --runtime process'],
+    });
+  }
+}

@@ -1,0 +1,44 @@
+// Docker's configuration files and certificates are read only up to a size limit.
+import { createHash } from 'node:crypto';
+import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { refusingUrl } from '@corral/kit/testing';
+import { expect, it, onTestFinished } from 'vitest';
+import { connectEngine } from '../../src/engine/engine.js';
+import { placesToTry } from '../../src/engine/places.js';
+
+/** A new directory with a sparse file that is one byte too large, and the error for that file. */
+function withOversized(name: string) {
+  const directory = mkdtempSync(join(tmpdir(), 'corral-docker-files-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const file = join(directory, name);
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, '');
+  truncateSync(file, 16 * 1024 * 1024 + 1);
+  return { directory, message: `cannot read ${file}: larger than the limit of 16 MiB` };
+}
+
+it('refuses an oversized config.json instead of falling back to another daemon', () => {
+  const { directory, message } = withOversized('config.json');
+
+  expect(() => placesToTry({ DOCKER_CONFIG: directory })).toThrow(message);
+});
+
+it('refuses an oversized context', () => {
+  const id = createHash('sha256').update('big').digest('hex');
+  const { directory, message } = withOversized(`contexts/meta/${id}/meta.json`);
+
+  expect(() => placesToTry({ DOCKER_CONFIG: directory, DOCKER_CONTEXT: 'big' })).toThrow(message);
+});
+
+it('refuses an oversized certificate', async () => {
+  const { directory, message } = withOversized('ca.pem');
+  const environment = {
+    DOCKER_HOST: (await refusingUrl()).replace('http:', 'tcp:'),
+    DOCKER_TLS_VERIFY: '1',
+    DOCKER_CERT_PATH: directory,
+  };
+
+  await expect(connectEngine(environment)).rejects.toMatchObject({ code: 'E_NO_DOCKER', message });
+});
