@@ -81,11 +81,17 @@ function usage(
       : []),
     ...(data === undefined
       ? []
-      : ['', 'The members start with exported data. Copy it to each machine:', copyCommand(cluster, data)]),
+      : [
+          '',
+          'The members start with exported data. Copy it to each machine:',
+          copyCommand(cluster, data),
+        ]),
     '',
     'Then run this on each of these machines, at every boot:',
     `${addresses}coreos-cloudinit --from-file=${file}`,
-    ...(addresses === '' ? [] : ['ADDRESS is the address at which the other machines reach this one.']),
+    ...(addresses === ''
+      ? []
+      : ['ADDRESS is the address at which the other machines reach this one.']),
     ...(isMember ? copyKeysUsage(cluster, clientUrl(node, 'ADDRESS')) : []),
   ];
 }
@@ -154,7 +160,9 @@ function missingUnits(coreos: YAMLMap, file: string): Omission[] {
     return name === storeUnit || name.startsWith('docker.') ? [] : [name];
   });
   if (names.length === 0) return [];
-  return [{ what: `${names.join(' ')} in ${file}`, why: 'these units must already exist on the machine' }];
+  return [
+    { what: `${names.join(' ')} in ${file}`, why: 'these units must already exist on the machine' },
+  ];
 }
 
 function storeUnitIn(coreos: YAMLMap): YAMLMap {

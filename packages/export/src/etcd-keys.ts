@@ -36,8 +36,7 @@ export function copyKeysUsage(cluster: ExportedCluster, endpoint: string): reado
 export function omitData({ store, data }: ExportedCluster): readonly Omission[] {
   if (store.kind === 'corral' || data === undefined) return [];
   if (data.hasSnapshot !== true && data.v2Keys === undefined) return [];
-  const also =
-    data.hasSnapshot === true ? ' (this omits v3 leases, users and revisions)' : '';
+  const also = data.hasSnapshot === true ? ' (this omits v3 leases, users and revisions)' : '';
   return [
     {
       what: `the data in ${data.folder}`,

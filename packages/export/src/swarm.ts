@@ -129,7 +129,11 @@ function copyData(cluster: ExportedCluster): readonly string[] {
     const run = `docker run --rm -v ${volume} -v ${onMachine}:${initialDataFolder}:ro ${shellWord(store.image)}`;
     return `  ${run} ${restoreMember(cluster, node)}`;
   });
-  return [...copy, "Then, on each member's machine, run the line with that member's name:", ...restores];
+  return [
+    ...copy,
+    "Then, on each member's machine, run the line with that member's name:",
+    ...restores,
+  ];
 }
 
 function common(cluster: ExportedCluster): string {

@@ -112,7 +112,9 @@ export async function buildImages(
   const name = options.base ?? (isForced || needsBase ? defaultBase : undefined);
   if (name !== undefined && (isForced || needsBase)) {
     const isThere = !isForced && (await inspectImage(engine, name)) !== undefined;
-    const why = isForced ? '' : ', because this machine has no tool to bootstrap Debian (--no-pull prevents the download)';
+    const why = isForced
+      ? ''
+      : ', because this machine has no tool to bootstrap Debian (--no-pull prevents the download)';
     if (!isThere) {
       await inStep(options, 'pull', `${name}${why}`, () => pullBase(engine, name, options));
     }
@@ -182,7 +184,9 @@ async function rootFor(
   const packages = debianPackages(target, folder);
   if (base !== undefined && packages.length === 0) return { reference: base.name, make: undefined };
   const text =
-    packages.length === 0 ? 'a minimal system' : `${packages.length} packages and their dependencies`;
+    packages.length === 0
+      ? 'a minimal system'
+      : `${packages.length} packages and their dependencies`;
   const reference =
     base === undefined ? rootReference({ packages, mirror }) : rootOnBaseReference(packages, base);
   if ((await inspectImage(engine, reference)) !== undefined) return { reference, make: undefined };

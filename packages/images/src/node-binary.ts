@@ -49,10 +49,14 @@ export function librariesOf(output: string, binary: string): readonly string[] {
   if (foreign.length === 0) return paths;
   throw new ClusterError(
     'E_IMAGE_BUILD',
-    `cannot copy ${binary} into an image: it needs ` + `${foreign.join(', ')}, which a minimal Debian does not have`,
+    `cannot copy ${binary} into an image: it needs ` +
+      `${foreign.join(', ')}, which a minimal Debian does not have`,
     {
       details: { foreign },
-      remedies: ['use a Node build from nodejs.org, which needs few shared libraries', ...baseRemedies],
+      remedies: [
+        'use a Node build from nodejs.org, which needs few shared libraries',
+        ...baseRemedies,
+      ],
     },
   );
 }

@@ -231,7 +231,10 @@ async function importImage(
   const why = engineMessage(error);
   throw buildError(`Docker failed to import the Debian system: ${why}`, why, {
     cause: error,
-    remedies: ['docker info  # shows the state of the Docker daemon', 'corral image build  # retries'],
+    remedies: [
+      'docker info  # shows the state of the Docker daemon',
+      'corral image build  # retries',
+    ],
   });
 }
 

@@ -86,7 +86,10 @@ WantedBy=multi-user.target
     'Network Time Synchronization',
     'shim: the host manages the clock',
   ),
-  'systemd-resolved.service': standIn('Network Name Resolution', 'shim: /etc/resolv.conf lists the name servers'),
+  'systemd-resolved.service': standIn(
+    'Network Name Resolution',
+    'shim: /etc/resolv.conf lists the name servers',
+  ),
   'rpcbind.service': standIn('RPC Bind', 'shim: mount network file systems on the host'),
   'rpc-statd.service': standIn(
     'NFS status monitor for NFSv2/3 locking',

@@ -29,7 +29,8 @@ export function installationFolder(from: string = import.meta.dirname): string {
     if (folder === dirname(folder)) {
       throw new ClusterError(
         'E_IMAGE_BUILD',
-        'this installation cannot build images: docker/Dockerfile was ' + `not found in ${from} or its parent directories`,
+        'this installation cannot build images: docker/Dockerfile was ' +
+          `not found in ${from} or its parent directories`,
         { remedies: ['install Corral again', 'corral image load FILE.tar'] },
       );
     }

@@ -64,6 +64,8 @@ it('without a tool a build asks a registry for its base, unless that is forbidde
   const forbidden = await clusterErrorOf(() => buildImages(fake.engine, { ...how, pull: false }));
 
   expect(asked.message).toBe(`cannot pull node:24-bookworm-slim: ${unreachable}`);
-  expect(forbidden.message).toContain('mmdebstrap or debootstrap to bootstrap Debian, and neither is installed');
+  expect(forbidden.message).toContain(
+    'mmdebstrap or debootstrap to bootstrap Debian, and neither is installed',
+  );
   expect(fake.words.filter((words) => words.startsWith('POST'))).toHaveLength(1);
 });

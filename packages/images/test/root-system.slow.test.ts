@@ -63,7 +63,9 @@ describe('which tool makes a Debian', () => {
 
     const error = await clusterErrorOf(() => chooseMaker({ PATH: nothing.folder }, 0, []));
 
-    expect(error.message).toContain('mmdebstrap or debootstrap to bootstrap Debian, and neither is installed');
+    expect(error.message).toContain(
+      'mmdebstrap or debootstrap to bootstrap Debian, and neither is installed',
+    );
     expect(error.remedies).toEqual([
       'sudo apt-get install mmdebstrap',
       'corral image build --pull  # needs a registry',
@@ -176,7 +178,9 @@ describe('making a system', () => {
     const error = await failureOf(fake, tool);
 
     expect(error.code).toBe('E_IMAGE_BUILD');
-    expect(error.message).toBe('cannot build the node image: bootstrapping Debian failed (exit code 25)');
+    expect(error.message).toBe(
+      'cannot build the node image: bootstrapping Debian failed (exit code 25)',
+    );
     expect(error.details['log']).toEqual(['E: no such package: curl']);
     expect(fake.asked.filter(({ complete }) => complete)).toEqual([]);
   });

@@ -166,7 +166,11 @@ describe('loading an archive', () => {
 
   it.each([
     ['is no archive', [{ error: 'unexpected EOF' }], 'unexpected EOF'],
-    ['has no image with a name', [{ stream: 'Loaded image ID: sha256:1\n' }], 'contains no tagged image'],
+    [
+      'has no image with a name',
+      [{ stream: 'Loaded image ID: sha256:1\n' }],
+      'contains no tagged image',
+    ],
   ])('that %s is an error with the way to make one', async (_what, lines, why) => {
     await using fake = await FakeEngine.start({ 'POST /images/load': { lines } });
 

@@ -15,11 +15,11 @@ import { describeData, initialDataName, withInitialData } from '../model/plan/in
 
 /** By the reason; the message itself says what was found where. */
 const remedies: Readonly<Record<EtcdDataErrorCode, readonly Remedy[]>> = {
-  E_ETCD_MISSING: [
-    "use a snapshot (etcdctl snapshot save FILE), or etcd's --data-dir directory",
-  ],
+  E_ETCD_MISSING: ["use a snapshot (etcdctl snapshot save FILE), or etcd's --data-dir directory"],
   E_ETCD_ACCESS: ['make a copy that your user can read, and use the copy'],
-  E_ETCD_DAMAGED: ['use the data directory of another member, or a snapshot: etcdctl snapshot save FILE'],
+  E_ETCD_DAMAGED: [
+    'use the data directory of another member, or a snapshot: etcdctl snapshot save FILE',
+  ],
   E_ETCD_VERSION: ['use a snapshot: etcdctl snapshot save FILE'],
   E_ETCD_RUNNING: ['use a snapshot of the running etcd: etcdctl snapshot save FILE'],
   E_ETCD_MEMBERS: [],
@@ -61,7 +61,9 @@ export class Brought {
     const kept = isLost ? facts : data.facts;
     onProgress({ kind: 'step', name: 'data', state: 'done', ms, text: describeData(kept) });
     if (isLost) {
-      const text = `--from: skipping the v2 API data (keys: ${v2.keys}), because ` + 'a real etcd can only be started from v3 data';
+      const text =
+        `--from: skipping the v2 API data (keys: ${v2.keys}), because ` +
+        'a real etcd can only be started from v3 data';
       onProgress({ kind: 'warning', text });
     }
     return new Brought(resolve(from), { ...data, facts: kept });
@@ -132,7 +134,9 @@ function dataFolderOf(node: NodePlan): string {
 function requireOneFolder({ nodes }: ClusterPlan): void {
   const other = nodes.find((node) => storeVariables(node)?.has('ETCD_WAL_DIR'));
   if (other === undefined) return;
-  const text = `--from is not supported with wal-dir: etcd on ${other.name} ` + 'keeps its write-ahead log in a separate directory';
+  const text =
+    `--from is not supported with wal-dir: etcd on ${other.name} ` +
+    'keeps its write-ahead log in a separate directory';
   throw new ClusterError('E_CONFIG', text, { remedies: ['remove the wal-dir setting'] });
 }
 

@@ -125,11 +125,13 @@ export async function formerKeeperGone(state: ClusterState): Promise<void> {
   const isGone = async (): Promise<true | undefined> =>
     (await hasKeeper(state)) ? undefined : true;
   const limits = { timeoutMs: 5_000, intervalMs: 20 };
-  await poll(isGone, { clock: systemClock, what: 'the previous cluster daemon to exit', ...limits }).catch(
-    () => {
-      throw otherProgram(state);
-    },
-  );
+  await poll(isGone, {
+    clock: systemClock,
+    what: 'the previous cluster daemon to exit',
+    ...limits,
+  }).catch(() => {
+    throw otherProgram(state);
+  });
 }
 
 /** An end in order takes the time that the units of its nodes have. */

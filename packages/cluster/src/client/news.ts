@@ -112,7 +112,9 @@ function marksOf(
       case 'node':
         return [{ at, kind: 'note', text: `${event.node} ${event.state}` }];
       case 'election':
-        return [{ at, kind: 'election', text: `${event.leader} became leader, term ${event.term}` }];
+        return [
+          { at, kind: 'election', text: `${event.leader} became leader, term ${event.term}` },
+        ];
       case 'rollout':
         return [{ at, kind: 'note', text: event.text }];
     }

@@ -54,7 +54,12 @@ export function nextRequestsAt(witness: FailsNext): Pick<NextRequests, 'fail' | 
   const waiting = new WaitingFailures();
   const failures = new NextFailures({
     clock: systemClock,
-    killLeader: () => Promise.reject(new Error('this fault-injection proxy is not in front of a cluster, so it cannot kill the leader')),
+    killLeader: () =>
+      Promise.reject(
+        new Error(
+          'this fault-injection proxy is not in front of a cluster, so it cannot kill the leader',
+        ),
+      ),
     requests: {
       watch: () => Promise.resolve(),
       failNext: (order) => waiting.ask(witness, order),

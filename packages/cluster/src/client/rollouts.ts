@@ -150,7 +150,7 @@ async function buildSystem(
     }
     const code = codeIn(folder);
     const ms = Math.round(systemClock.now() - begun);
-    const text = `${code ?? ''} · ${onNodes.length} programs of ${tree}`;
+    const text = `${code ?? ''} · ${onNodes.length} programs from ${tree}`;
     onProgress({ kind: 'step', name: 'build', state: 'done', ms, text });
     return { code, folder };
   } catch (error) {

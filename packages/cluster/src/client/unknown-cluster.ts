@@ -22,7 +22,8 @@ export function unknownCluster(home: string, name: string): ClusterError {
     .map((plan) => plan.name);
   const near = nodeOf.length > 0 ? [] : known.filter((one) => isMistyped(name, one));
   const meant: MeantCluster = { name, known, nodeOf, near };
-  const list = known.length === 0 ? 'there are no clusters' : `existing clusters: ${known.join(' ')}`;
+  const list =
+    known.length === 0 ? 'there are no clusters' : `existing clusters: ${known.join(' ')}`;
   const node = nodeOf.length === 0 ? '' : `. ${name} is a node of ${nodeOf.join(', ')}`;
   const isNew = nodeOf.length === 0 && near.length === 0 && namePattern.test(name);
   return new ClusterError('E_UNKNOWN_CLUSTER', `no cluster "${name}"; ${list}${node}`, {

@@ -59,9 +59,13 @@ export class Witnessed {
   /** Throws ClusterError E_CONFIG where no program can have the addresses yet. */
   async failNext(request: string, kind: FailureKind, count = 1): Promise<ComingRequest> {
     if (this.#witness === undefined) {
-      throw new ClusterError('E_CONFIG', 'cannot inject a request fault: the fault-injection proxy has not been started', {
-        remedies: ['use the URLs from cluster.witnessed() in your application'],
-      });
+      throw new ClusterError(
+        'E_CONFIG',
+        'cannot inject a request fault: the fault-injection proxy has not been started',
+        {
+          remedies: ['use the URLs from cluster.witnessed() in your application'],
+        },
+      );
     }
     const { came } = (await this.#witness).failNext(request, kind, count);
     return {
@@ -94,5 +98,8 @@ function asHit(
   }
   const { text: request, answer, failure, problem } = seen;
   if (failure !== undefined) return { request, answer: answer ?? null };
-  throw new ClusterError('E_FAILED', `${request} arrived, but the fault ${what} could not be injected: ${problem}`);
+  throw new ClusterError(
+    'E_FAILED',
+    `${request} arrived, but the fault ${what} could not be injected: ${problem}`,
+  );
 }

@@ -192,6 +192,7 @@ export async function answerCall<C extends CallName>(
   given: Readonly<Record<string, unknown>>,
   context: CallContext,
 ): Promise<Calls[C]['answer']> {
-  const refusal = (problem: string): Error => new ClusterError('E_CONFIG', `the cluster daemon ${problem}`);
+  const refusal = (problem: string): Error =>
+    new ClusterError('E_CONFIG', `the cluster daemon ${problem}`);
   return answers[call](readers[call](new CallParams(call, given, refusal)), context);
 }

@@ -33,7 +33,10 @@ export async function chooseRuntime(environment: Environment): Promise<ChosenRun
     };
   }
   if (!engine.isLocal) {
-    return { runtime: 'process', why: `the Docker daemon at ${engine.address} is on another machine` };
+    return {
+      runtime: 'process',
+      why: `the Docker daemon at ${engine.address} is on another machine`,
+    };
   }
   const { findNodeImage } = await import('@corral/images');
   const image = await findNodeImage(engine);

@@ -108,7 +108,9 @@ describe('in a working tree', () => {
       installation,
     );
 
-    await expect(judged).rejects.toMatchObject({ message: 'n2 runs code that differs from the sources' });
+    await expect(judged).rejects.toMatchObject({
+      message: 'n2 runs code that differs from the sources',
+    });
   });
 });
 

@@ -204,7 +204,9 @@ describe('an engine', () => {
     const { DOCKER_CERT_PATH } = other;
 
     await expect(connectEngine(chosen)).rejects.toMatchObject({
-      message: expect.stringContaining('if the daemon requires TLS, set DOCKER_TLS_VERIFY=1') as string,
+      message: expect.stringContaining(
+        'if the daemon requires TLS, set DOCKER_TLS_VERIFY=1',
+      ) as string,
     });
     await expect(
       connectEngine({ ...chosen, DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH }),
@@ -284,6 +286,8 @@ it('a socket that may not be used is E_DOCKER_PERMISSION, with who may', () => {
 
   const [code, message, remedy] = JSON.parse(told) as string[];
   expect(code).toBe('E_DOCKER_PERMISSION');
-  expect(message).toMatch(/docker\.sock exists \(owner \d+:\d+, mode 00\), but ada has no permission to use it/);
+  expect(message).toMatch(
+    /docker\.sock exists \(owner \d+:\d+, mode 00\), but ada has no permission to use it/,
+  );
   expect(remedy).toBe('sudo usermod -aG docker ada  # then log in again');
 });

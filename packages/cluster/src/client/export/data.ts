@@ -111,7 +111,10 @@ function describeForEtcd(
     why: 'only keys can be imported',
     instead: 'add them with etcdctl',
   };
-  const indexes = { what: 'indexes of the v2 API', why: 'the keys get new indexes when they are imported' };
+  const indexes = {
+    what: 'indexes of the v2 API',
+    why: 'the keys get new indexes when they are imported',
+  };
   const omissions = [...lost, indexes, ...(hasV2Users ? [users] : [])];
   return { data: { folder, hasSnapshot, v2Keys: { hidden } }, omissions };
 }

@@ -57,7 +57,8 @@ export async function memberFolders(
   if (first !== undefined && found.length >= needed) return [first, ...others];
   throw new ClusterError(
     'E_FAILED',
-    `the export needs the data of ${needed} members, but only ` + `${found.length} can be read (${problems.join('; ')})`,
+    `the export needs the data of ${needed} members, but only ` +
+      `${found.length} can be read (${problems.join('; ')})`,
   );
 }
 

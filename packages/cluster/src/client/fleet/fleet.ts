@@ -165,9 +165,13 @@ export class Fleet {
       .sort((a, b) => rank(a) - rank(b))
       .flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
     if (endpoints.length === 0) {
-      throw new ClusterError('E_FAILED', `"${name}" is stopped, so there is no member to connect to`, {
-        remedies: [`corral start ${name}`],
-      });
+      throw new ClusterError(
+        'E_FAILED',
+        `"${name}" is stopped, so there is no member to connect to`,
+        {
+          remedies: [`corral start ${name}`],
+        },
+      );
     }
     const etcd = new EtcdClient({ endpoints, timeoutMs: storeTimeoutMs });
     const prefix = fleetKeyPrefix(this.#cluster.plan);
@@ -222,5 +226,8 @@ async function storedTemplate(
 }
 
 function unknownUnit(name: string): ClusterError {
-  return new ClusterError('E_FAILED', `fleet has no unit ${name}: pass the contents of its unit file`);
+  return new ClusterError(
+    'E_FAILED',
+    `fleet has no unit ${name}: pass the contents of its unit file`,
+  );
 }

@@ -46,7 +46,7 @@ export async function announceMember(
     throw refusalError('the cluster refused a new member', added.why, view);
   try {
     if (added === undefined) {
-      const message = `${coming.name} cannot join: its cluster did not answer in time`;
+      const message = `${coming.name} cannot join: the cluster did not respond in time`;
       throw new ClusterError('E_FAILED', message);
     }
     // A member that is down counts as well: etcd compares this list with that of the cluster.
@@ -154,7 +154,9 @@ function leftError(
   const message = `${errorMessage(error)}. A member at ${peerUrl} is still registered, but will never start`;
   const remedies: readonly Remedy[] =
     id === undefined
-      ? [`corral etcdctl${flag} member list  # shows the ID of ${peerUrl}, to pass to member remove`]
+      ? [
+          `corral etcdctl${flag} member list  # shows the ID of ${peerUrl}, to pass to member remove`,
+        ]
       : [`corral etcdctl${flag} member remove ${id}`];
   return new ClusterError('E_FAILED', message, { cause: error, remedies });
 }

@@ -58,7 +58,8 @@ export class CodeChange implements NodeChange {
     this.#had.set(node.plan.name, readCode(node.devFolder, component.program));
     this.#put(node, text);
     if (state !== 'running') return state;
-    if (component.renewal.by === 'nothing') return `applies at the next start of ${component.program}`;
+    if (component.renewal.by === 'nothing')
+      return `applies at the next start of ${component.program}`;
     if (bootLater.includes(node.plan.name)) return 'applies at the next boot';
     await this.#restart(node);
     return undefined;

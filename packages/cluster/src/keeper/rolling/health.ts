@@ -37,7 +37,9 @@ export function lagOf(status: ClusterStatus, name: string, mark: number): string
     return `is not following ${leader.name}`;
   }
   if (node.waitsForQuorum === true) return 'is not serving clients yet';
-  return raft.applied >= mark ? undefined : `has applied the log only up to index ${raft.applied} of ${mark}`;
+  return raft.applied >= mark
+    ? undefined
+    : `has applied the log only up to index ${raft.applied} of ${mark}`;
 }
 
 /** Another member is slow to answer, too: then it is the machine, and not what one of them runs. */

@@ -130,9 +130,9 @@ class Roll {
     // Without a quorum nothing can be waited for.
     if (!isJudgeable(this.#before)) return 'restarted';
     const settled = await this.#settle(node, this.#change.keepsUnits === true ? units : []);
-    if (this.#change.unit !== storeUnit) return 'runs';
+    if (this.#change.unit !== storeUnit) return 'running';
     const raft = settled?.nodes.find((one) => one.name === node.plan.name)?.raft ?? undefined;
-    if (raft === undefined) return 'serves';
+    if (raft === undefined) return 'serving';
     return `${raft.role}, term ${raft.term}, applied ${raft.applied}`;
   }
 

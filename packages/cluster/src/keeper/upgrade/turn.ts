@@ -128,7 +128,8 @@ function awayFrom({ nodes }: ClusterStatus, name: string): string {
   if (away.length === 0) return 'there is no leader';
   return away
     .map(
-      (node) => `${node.name} ${node.state === 'running' ? 'is not responding' : `is ${node.state}`}`,
+      (node) =>
+        `${node.name} ${node.state === 'running' ? 'is not responding' : `is ${node.state}`}`,
     )
     .join(', ');
 }

@@ -45,7 +45,8 @@ export async function upgradeNodes(
   for (const node of nodes) await endFormer(node, turn, roll);
   if (!turn.hasLock) {
     const text =
-      'the store has no v2 API, so the reboot lock cannot be used: ' + 'other tools may reboot nodes at the same time';
+      'the store has no v2 API, so the reboot lock cannot be used: ' +
+      'other tools may reboot nodes at the same time';
     roll.emit({ kind: 'warning', text });
   }
   const change = new SystemChange({ system, had: await systemsOf(nodes), turn, world: roll });
@@ -69,9 +70,13 @@ function checkUntried(system: System, nodes: readonly NodeHandle[]): void {
   const failed = nodes.find((node) => version !== null && readRecord(node)?.failed === version);
   if (failed === undefined) return;
   const { cluster, plan } = failed;
-  throw new ClusterError('E_FAILED', `an earlier upgrade to ${version ?? ''} failed the health check on ${plan.name}`, {
-    remedies: [`corral upgrade --to ${version ?? ''}${nameFlag(cluster)}  # retries it`],
-  });
+  throw new ClusterError(
+    'E_FAILED',
+    `an earlier upgrade to ${version ?? ''} failed the health check on ${plan.name}`,
+    {
+      remedies: [`corral upgrade --to ${version ?? ''}${nameFlag(cluster)}  # retries it`],
+    },
+  );
 }
 
 /** The keeper of that time is gone: the node gets back what it had, and its machine releases the lock. */

@@ -189,9 +189,13 @@ const isCompacted = /required revision has been compacted/;
 
 function silent(url: string): ClusterError {
   const { host } = new URL(url);
-  return new ClusterError('E_TIMEOUT', `the store at ${host} did not respond to a request for its keys`, {
-    remedies: ['wait a moment, then retry'],
-  });
+  return new ClusterError(
+    'E_TIMEOUT',
+    `the store at ${host} did not respond to a request for its keys`,
+    {
+      remedies: ['wait a moment, then retry'],
+    },
+  );
 }
 
 function refused(text: string): ClusterError {

@@ -81,7 +81,8 @@ export class ClusterState {
     const path = join(this.folder, 'plan.json');
     try {
       const plan = JSON.parse(readFileSync(path, 'utf8')) as Partial<ClusterPlan>;
-      if (plan.schema !== 1 || !Array.isArray(plan.nodes)) throw new Error('it is no plan');
+      if (plan.schema !== 1 || !Array.isArray(plan.nodes))
+        throw new Error('it is not a cluster plan');
       return { ...plan, runtime: plan.runtime ?? 'process' } as ClusterPlan;
     } catch (error) {
       const name = basename(this.folder);

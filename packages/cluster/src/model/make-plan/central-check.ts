@@ -34,8 +34,14 @@ export function checkCentralNodes({ nodes }: Pick<ClusterPlan, 'nodes'>): void {
     if (central.length > 1 && namesItselfAlone(node)) {
       throw new ClusterError(
         'E_CLOUD_CONFIG',
-        `${placeOf(node, 'ETCD_INITIAL_CLUSTER')} lists only one member, so each of the ` + `${central.length} central nodes would form a separate cluster`,
-        { remedies: ['--central 1', 'remove initial-cluster, so that the nodes discover each other'] },
+        `${placeOf(node, 'ETCD_INITIAL_CLUSTER')} lists only one member, so each of the ` +
+          `${central.length} central nodes would form a separate cluster`,
+        {
+          remedies: [
+            '--central 1',
+            'remove initial-cluster, so that the nodes discover each other',
+          ],
+        },
       );
     }
   }

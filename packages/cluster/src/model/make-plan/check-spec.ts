@@ -17,7 +17,9 @@ export function checkSpec(spec: ClusterSpec): void {
   const { name, central, workers, preset = 'plain' } = spec;
   const bad = (message: string): ClusterError => new ClusterError('E_CONFIG', message);
   if (!namePattern.test(name)) {
-    throw bad(`"${name}" is not a valid cluster name: use at most 39 characters from a-z, 0-9, - and _`);
+    throw bad(
+      `"${name}" is not a valid cluster name: use at most 39 characters from a-z, 0-9, - and _`,
+    );
   }
   if (!Number.isInteger(central) || central < 1 || central > centralMax) {
     throw bad(`--central ${central}: must be between 1 and ${centralMax}`);

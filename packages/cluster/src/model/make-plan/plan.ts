@@ -239,7 +239,11 @@ function applyHostnames(nodes: readonly NodePlan[], spec: ClusterSpec): NodePlan
     throw new ClusterError(
       'E_CLOUD_CONFIG',
       `${node.cloudConfig.file} sets hostname: ${hostname}, which is not a valid node name`,
-      { remedies: ['use at most 63 letters, digits, ".", "-" and "_", and not a role name such as leader'] },
+      {
+        remedies: [
+          'use at most 63 letters, digits, ".", "-" and "_", and not a role name such as leader',
+        ],
+      },
     );
   });
   const names = named.map((node) => node.name);
@@ -254,7 +258,9 @@ export function sharedHostname(node: NodePlan, count: number): ClusterError {
   const option = node.role === 'central' ? 'central' : 'workers';
   return new ClusterError(
     'E_CLOUD_CONFIG',
-    `${node.cloudConfig.file} sets hostname: ${hostnameOf(node)} but is ` + `used for ${count} nodes, which would all have the same name (line ` + `${lineOfKey(node.cloudConfig.text, 'hostname')})`,
+    `${node.cloudConfig.file} sets hostname: ${hostnameOf(node)} but is ` +
+      `used for ${count} nodes, which would all have the same name (line ` +
+      `${lineOfKey(node.cloudConfig.text, 'hostname')})`,
     { remedies: ['remove hostname from the file', `use the file for one node: --${option} 1`] },
   );
 }

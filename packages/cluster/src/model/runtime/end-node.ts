@@ -25,7 +25,8 @@ export async function endNode(
       await clock.sleep(lookMs, { signal: over.signal });
       const units = (await node.stopping()).join(' ');
       over.signal.throwIfAborted();
-      if (units !== told) tell(`${name} is waiting for ${units || 'its remaining processes'} to stop`);
+      if (units !== told)
+        tell(`${name} is waiting for ${units || 'its remaining processes'} to stop`);
       told = units;
     }
   };

@@ -45,9 +45,13 @@ export function storesOf(
     if (status.state !== 'stopped') {
       throw new ClusterError('E_FAILED', `${name} does not run a store`);
     }
-    throw new ClusterError('E_FAILED', `"${status.name}" is stopped, so there is no member to connect to`, {
-      remedies: [`corral start ${status.name}`],
-    });
+    throw new ClusterError(
+      'E_FAILED',
+      `"${status.name}" is stopped, so there is no member to connect to`,
+      {
+        remedies: [`corral start ${status.name}`],
+      },
+    );
   });
 }
 

@@ -40,9 +40,7 @@ export function unitStatus({ name, state, detail, reason, warnings }: UnitFacts)
     case 'deactivating':
       return as('skipped', 'stopping');
     case 'inactive':
-      return detail === 'done'
-        ? as('active', 'completed')
-        : as('skipped', reason ?? 'stopped');
+      return detail === 'done' ? as('active', 'completed') : as('skipped', reason ?? 'stopped');
     default:
       return as('skipped', reason ?? state);
   }

@@ -76,9 +76,7 @@ function describeDegraded({ status, faults }: VerdictView): Verdict {
       status.tolerates === 0 ? 'one more loss stops writes' : `can lose ${status.tolerates} more`;
     return { title: 'DEGRADED', words: `${up} · ${left}` };
   }
-  const writes = hasQuorum(members)
-    ? 'writes are possible'
-    : 'unknown whether writes are possible';
+  const writes = hasQuorum(members) ? 'writes are possible' : 'unknown whether writes are possible';
   const others = members.filter(({ name }) => !slow.includes(name));
   const isAllElse =
     faults.length === 0 &&

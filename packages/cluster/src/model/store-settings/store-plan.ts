@@ -197,7 +197,9 @@ function warnOfService(node: NodePlan, url: string): readonly PlanWarning[] {
   const host = foreignService(url);
   if (host === undefined) return [];
   const text = `uses the external discovery service ${host}; remove the line`;
-  return [{ text: `${placeOf(node, discovery)} ${text} to use the cluster's own discovery service` }];
+  return [
+    { text: `${placeOf(node, discovery)} ${text} to use the cluster's own discovery service` },
+  ];
 }
 
 /** The list names every central node, by the name that its member has, and nobody else. */

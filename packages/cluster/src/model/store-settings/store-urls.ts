@@ -42,10 +42,13 @@ function mistakeIn(url: string, isOwn: boolean): Mistake | undefined {
   if (path !== '') return { why: 'has a path', cure: `use ${scheme}://${address}` };
   if (!isOwn) return undefined;
   const variable = /\$\w+/.exec(address)?.[0];
-  if (variable !== undefined) return { why: `contains the unknown variable ${variable}`, cure: variables };
+  if (variable !== undefined)
+    return { why: `contains the unknown variable ${variable}`, cure: variables };
   if (!/:\d+$/.test(address))
     return { why: 'has no port', cure: `use ${url}:2379, or :2380 for peers` };
-  return URL.canParse(url) ? undefined : { why: 'is not a valid URL', cure: `use ${scheme}://HOST:PORT` };
+  return URL.canParse(url)
+    ? undefined
+    : { why: 'is not a valid URL', cure: `use ${scheme}://HOST:PORT` };
 }
 
 type NodeUrls = { readonly client: readonly string[]; readonly peer: readonly string[] };

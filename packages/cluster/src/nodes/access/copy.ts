@@ -29,7 +29,9 @@ export async function packFiles(from: Place): Promise<Readable> {
 /** Unpacks a tar archive in a folder that is there. Throws ClusterError E_FAILED. */
 export async function unpackFiles(archive: Readable, to: Place): Promise<void> {
   if ((await to.side.kindOf(to.path, { follow: true })) !== 'folder') {
-    throw failed(`${nameOf(to)} is not a directory: an archive can only be extracted into a directory`);
+    throw failed(
+      `${nameOf(to)} is not a directory: an archive can only be extracted into a directory`,
+    );
   }
   await to.side.unpack(to.path, archive);
 }
@@ -42,7 +44,9 @@ async function archiveFor(
   const there = await to.side.kindOf(to.path, { follow: true });
   if (there === 'folder') return { target: to, stream: await from.side.pack(folder, own) };
   if (there !== undefined && isFolder) {
-    throw failed(`${nameOf(to)} is not a directory: cannot overwrite it with the directory ${nameOf(from)}`);
+    throw failed(
+      `${nameOf(to)} is not a directory: cannot overwrite it with the directory ${nameOf(from)}`,
+    );
   }
   const parent = { side: to.side, path: posix.dirname(withoutEnd(to.path)) };
   if ((await parent.side.kindOf(parent.path, { follow: true })) !== 'folder') {

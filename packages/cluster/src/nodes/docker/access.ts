@@ -121,7 +121,9 @@ export class DockerAccess implements NodeAccess {
     const [binding] = ports[`${port}/tcp`] ?? [];
     if (binding !== undefined) return Number(binding.HostPort);
     const opens =
-      port === enginePort ? ([`add a socket unit that listens on ${enginePort} to the node's cloud-config`] as const) : [];
+      port === enginePort
+        ? ([`add a socket unit that listens on ${enginePort} to the node's cloud-config`] as const)
+        : [];
     throw new ClusterError(
       'E_NODE_LACKS',
       `port ${port} of ${node.name} is not published: ${why}`,

@@ -53,7 +53,8 @@ export async function dockerPreflight(engine: Engine, plan: ClusterPlan): Promis
   if (free !== undefined && free < freeBytesMin) {
     throw new ClusterError(
       'E_DISK_LOW',
-      `only ${Math.round(free / 1048576)} MiB free in Docker's data ` + `directory (${root}), ${freeBytesMin / 1048576} MiB required`,
+      `only ${Math.round(free / 1048576)} MiB free in Docker's data ` +
+        `directory (${root}), ${freeBytesMin / 1048576} MiB required`,
       { remedies: ['corral gc  # removes leftovers of old clusters', 'docker system df'] },
     );
   }

@@ -407,13 +407,17 @@ export class DockerNode implements NodeHandle {
 /** A new one in its place would vote for the second time, with an empty log. */
 function containerGone(node: NodePlan, plan: ClusterPlan): ClusterError {
   const { name } = node;
-  return new ClusterError('E_FAILED', `the container of ${name} no longer exists, so its data is lost`, {
-    details: { node: name },
-    remedies: [
-      `${replaceNode(node, plan.name)}  # replaces it with a new node`,
-      `${upCommand(specOf(plan), '--recreate')}  # recreates the cluster`,
-    ],
-  });
+  return new ClusterError(
+    'E_FAILED',
+    `the container of ${name} no longer exists, so its data is lost`,
+    {
+      details: { node: name },
+      remedies: [
+        `${replaceNode(node, plan.name)}  # replaces it with a new node`,
+        `${upCommand(specOf(plan), '--recreate')}  # recreates the cluster`,
+      ],
+    },
+  );
 }
 
 function imageInUse({ plan, cluster }: NodeHandle): ClusterError {

@@ -105,7 +105,8 @@ export class DockerProvider implements ClusterProvider {
       if (engine.isLocal) return engine;
       throw new ClusterError(
         'E_UNSUPPORTED_SYSTEM',
-        `the Docker daemon at ${engine.address} is on another machine: node ports are published ` + "on that machine's loopback address, which cannot be reached from here",
+        `the Docker daemon at ${engine.address} is on another machine: node ports are published ` +
+          "on that machine's loopback address, which cannot be reached from here",
         { remedies: ['use Corral on that machine', withoutEngine] },
       );
     });

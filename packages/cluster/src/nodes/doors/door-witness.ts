@@ -38,7 +38,9 @@ export class DoorWitness {
   /** Resolves when its request has come, or is not waited for any more. */
   failNext(order: FailureOrder): Promise<FailureOutcome> {
     if (this.#witness !== undefined) return this.#waiting.ask(this.#witness, order);
-    return Promise.reject(new Error('cannot inject a request fault: the fault-injection proxy has not been started'));
+    return Promise.reject(
+      new Error('cannot inject a request fault: the fault-injection proxy has not been started'),
+    );
   }
 
   forget(): void {

@@ -105,7 +105,8 @@ export class Doors implements ClientSide, RequestFailures {
 
   async watch(killLeader: KillLeader): Promise<void> {
     if (!this.#plan.nodes.some(({ name }) => this.#planOf(name) !== undefined)) {
-      const message = 'cannot inject a request fault: clients connect to the members directly, without a client proxy';
+      const message =
+        'cannot inject a request fault: clients connect to the members directly, without a client proxy';
       throw new ClusterError('E_FAULT_UNAVAILABLE', message);
     }
     this.#killLeader = killLeader;
@@ -176,7 +177,8 @@ export class Doors implements ClientSide, RequestFailures {
     });
     thread.on('exit', () => {
       this.#thread = undefined;
-      for (const { reject } of this.#waiting.values()) reject(new Error('the client proxies stopped'));
+      for (const { reject } of this.#waiting.values())
+        reject(new Error('the client proxies stopped'));
       this.#waiting.clear();
       // One that cannot even start is not tried again.
       if (!hasAnswered) return;

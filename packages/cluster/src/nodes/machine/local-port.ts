@@ -34,7 +34,8 @@ export function localPortError(port: number, cause: unknown): ClusterError {
   const who = holder === undefined ? 'another process' : `"${holder.name}", pid ${holder.pid}`;
   return new ClusterError(
     'E_PORT_TAKEN',
-    `localhost port ${port} is in use by ${who}. Corral does not connect to it: it may be ` + 'your own etcd, and test suites delete keys, sometimes all of them',
+    `localhost port ${port} is in use by ${who}. Corral does not connect to it: it may be ` +
+      'your own etcd, and test suites delete keys, sometimes all of them',
     {
       cause,
       details: { port, pid: holder?.pid },

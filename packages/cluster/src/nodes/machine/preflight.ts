@@ -47,7 +47,8 @@ export async function preflight(
   if (free < freeBytesMin) {
     throw new ClusterError(
       'E_DISK_LOW',
-      `only ${Math.round(free / 1048576)} MiB free in the directory for ` + `clusters (${home}), ${freeBytesMin / 1048576} MiB required`,
+      `only ${Math.round(free / 1048576)} MiB free in the directory for ` +
+        `clusters (${home}), ${freeBytesMin / 1048576} MiB required`,
       {
         remedies: [
           'corral gc  # removes leftovers of old clusters',
@@ -83,7 +84,8 @@ export async function requireFree(host: string, port: number): Promise<void> {
   const obstacle = await findObstacle(host, port);
   if (obstacle === undefined) return;
   const { error, holder } = obstacle;
-  const who = holder === undefined ? error.message : `in use by "${holder.name}", pid ${holder.pid}`;
+  const who =
+    holder === undefined ? error.message : `in use by "${holder.name}", pid ${holder.pid}`;
   throw new ClusterError(
     'E_PORT_TAKEN',
     `the cluster's discovery service needs ${host}:${port}: ${who}`,

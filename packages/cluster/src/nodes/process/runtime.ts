@@ -73,7 +73,8 @@ export class ProcessRuntime implements NodeRuntime {
     const { reason } = this.#refusals;
     if (reason === undefined) return [];
     return [
-      "units are not isolated from this machine: executables in the node's directory run with " + `your permissions, and units that need other executables are skipped; ${reason}`,
+      "units are not isolated from this machine: executables in the node's directory run with " +
+        `your permissions, and units that need other executables are skipped; ${reason}`,
     ];
   }
 

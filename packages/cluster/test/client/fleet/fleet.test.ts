@@ -27,7 +27,9 @@ it('is waited for until the time is up', async () => {
   const waited = fleet.waitFor('web', 'running', { within: '1s' });
 
   await expect(waited).rejects.toMatchObject({ code: 'E_TIMEOUT' });
-  await expect(waited).rejects.toThrow(/now: the store is not responding: .+ answered 400: not now/);
+  await expect(waited).rejects.toThrow(
+    /now: the store is not responding: .+ answered 400: not now/,
+  );
   expect(asked()).toBeGreaterThan(4);
 });
 

@@ -213,7 +213,7 @@ describe('a controller', () => {
     await down;
 
     expect(during).toEqual(['running', 'running', 'running', 'running']);
-    expect(said).toEqual([expect.stringMatching(/^db\.service of w1 .*was killed/)]);
+    expect(said).toEqual([expect.stringMatching(/^db\.service on w1 .*was killed/)]);
     expect(new Set(states())).toEqual(new Set(['killed']));
   });
 

@@ -37,7 +37,7 @@ it('tells that nothing was hit when the time is over', async () => {
 it('forgets a failure that is over for a new one, and never one that waits', async () => {
   const { failures } = failuresOf();
   for (let i = 0; i < 1_000; i += 1) await failures.ask(order);
-  await expect(failures.ask(order)).rejects.toThrow('1000 failures wait');
+  await expect(failures.ask(order)).rejects.toThrow('1000 are already waiting');
 
   // That ends the last one alone.
   await failures.forget();

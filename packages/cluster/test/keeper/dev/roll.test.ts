@@ -122,7 +122,7 @@ describe('new code', () => {
     expect(cluster.events).toEqual(['kill and restart fleet.service n1']);
     expect(cluster.told).toEqual([
       { kind: 'step', name: 'n1', state: 'started' },
-      expect.objectContaining({ text: expect.stringMatching(/ · runs$/) as string }),
+      expect.objectContaining({ text: expect.stringMatching(/ · running$/) as string }),
     ]);
   });
 
@@ -191,8 +191,12 @@ describe('code that makes it worse', () => {
 
     const failure = await cluster.roll('good').catch((error: unknown) => error);
 
-    expect(String(failure)).toContain('failed the health check on w1: its store is not responding after 10 s');
-    expect(String(failure)).toContain('w1 was rolled back to the installed code, but is not healthy');
+    expect(String(failure)).toContain(
+      'failed the health check on w1: its store is not responding after 10 s',
+    );
+    expect(String(failure)).toContain(
+      'w1 was rolled back to the installed code, but is not healthy',
+    );
     expect(codes(cluster, 'w1', 'w2')).toEqual([undefined, undefined]);
   });
 
@@ -207,8 +211,12 @@ describe('code that makes it worse', () => {
 
     const failure = await cluster.roll('good').catch((error: unknown) => error);
 
-    expect(String(failure)).toMatch(/failed the health check on n4: the cluster is degraded, can lose 1 \(it was/);
-    expect(String(failure)).toMatch(/n2 was rolled back to the installed code, n4 has the installed code/);
+    expect(String(failure)).toMatch(
+      /failed the health check on n4: the cluster is degraded, can lose 1 \(it was/,
+    );
+    expect(String(failure)).toMatch(
+      /n2 was rolled back to the installed code, n4 was rolled back to the installed code/,
+    );
     expect(String(failure)).toContain('n3 kept the new code');
     expect(cluster.events.slice(3)).toEqual([
       'restart etcd2.service n2',

@@ -195,11 +195,15 @@ describe('a system that makes a node worse', () => {
 
     expect(failure).toMatchObject({ code: 'E_UPGRADE_WORSE', exitCode: 1 });
     const version = systemOf('good').code ?? '';
-    expect(String(failure)).toContain(`${bad.code ?? ''} failed the health check on n2: it has applied the log only up to index 3 of 40`);
+    expect(String(failure)).toContain(
+      `${bad.code ?? ''} failed the health check on n2: it has applied the log only up to index 3 of 40`,
+    );
     expect(String(failure)).toContain(`n2 was rolled back to ${version}`);
     const boot = ['stop n2', 'start n2'];
     expect(touched).toEqual(['lock n2', ...boot, ...boot, 'unlock n2']);
-    expect(String(again)).toContain(`an earlier upgrade to ${bad.code ?? ''} failed the health check on n2`);
+    expect(String(again)).toContain(
+      `an earlier upgrade to ${bad.code ?? ''} failed the health check on n2`,
+    );
     expect(events).toEqual(touched);
     expect(['n1', 'n2', 'n3'].map((name) => upgrading.codeOf(name))).toEqual(Array(3).fill(good));
   });

@@ -113,9 +113,9 @@ describe('a plan', () => {
 describe('a plan that cannot be', () => {
   it.each([
     [{ name: 'Not OK' }, 'E_CONFIG', /"Not OK" is not a valid cluster name/],
-    [{ central: 0 }, 'E_CONFIG', /--central 0: between 1 and 99/],
+    [{ central: 0 }, 'E_CONFIG', /--central 0: must be between 1 and 99/],
     [{ central: 100 }, 'E_CONFIG', /--central 100/],
-    [{ workers: 141 }, 'E_CONFIG', /--workers 141: between 0 and 140/],
+    [{ workers: 141 }, 'E_CONFIG', /--workers 141: must be between 0 and 140/],
   ] as const)('%j is refused', (change, code, message) => {
     const error = refusal(change);
 

@@ -75,15 +75,19 @@ describe('a node that starts again', () => {
   });
 
   it.each([
-    [
-      'is gone',
-      undefined,
-      /^cannot read .*a\.yaml: ENOENT.*; n1 keeps its previous cloud-config$/,
-    ],
+    ['is gone', undefined, /^cannot read .*a\.yaml: ENOENT.*; n1 keeps its previous cloud-config$/],
     ['is broken', '#cloud-config\na: [\n', /a\.yaml:\d+:\d+ .*; n1 keeps its previous/],
-    ['has a mistake in a key', text('discoverry: x'), /a\.yaml:4:5 .*"discoverry".*; n1 keeps its previous/],
+    [
+      'has a mistake in a key',
+      text('discoverry: x'),
+      /a\.yaml:4:5 .*"discoverry".*; n1 keeps its previous/,
+    ],
     ['names all nodes the same', `${first}hostname: one\n`, /sets hostname: one but is used for 2/],
-    ['is for a worker now', text('proxy: on'), /a\.yaml:4 configures etcd2 as a proxy.*; n1 keeps its previous/],
+    [
+      'is for a worker now',
+      text('proxy: on'),
+      /a\.yaml:4 configures etcd2 as a proxy.*; n1 keeps its previous/,
+    ],
   ])('keeps what it had when the file %s', (_, now, warning) => {
     const { path, plan } = saved();
     const [node] = plan.nodes;

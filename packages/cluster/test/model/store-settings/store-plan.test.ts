@@ -177,7 +177,11 @@ coreos:
 
   it.each([
     [['proxy: on'], 'c.yaml:4 configures etcd2 as a proxy', '--cloud-config worker=c.yaml'],
-    [['initial-cluster: a=http://$private_ipv4:2380'], 'c.yaml:4 lists only one member', '--central 1'],
+    [
+      ['initial-cluster: a=http://$private_ipv4:2380'],
+      'c.yaml:4 lists only one member',
+      '--central 1',
+    ],
   ])('with %j is refused for three nodes, with its line and a cure', (lines, message, cure) => {
     const { plan } = planned({ cloudConfigs: { central: file('c', lines) } });
 
@@ -246,7 +250,10 @@ describe('a worker', () => {
   it.each([
     [[], /^w.yaml:3 neither discovery nor initial-cluster/],
     [['discovery: https://discovery.etcd.io/<token>'], /^w.yaml:5 <token> was never filled in/],
-    [['discovery: https://discovery.etcd.io/other'], /^w.yaml:5 has a different discovery token than the central/],
+    [
+      ['discovery: https://discovery.etcd.io/other'],
+      /^w.yaml:5 has a different discovery token than the central/,
+    ],
     [
       ['initial-cluster: 6d8d9d92=http://192.0.2.7:2380'],
       /^w.yaml:5 initial-cluster lists hosts that are not nodes of this cluster \(192.0.2.7\)/,

@@ -50,8 +50,12 @@ it('an engine without control groups is refused before anything is made, with th
 
   await expect(checked).rejects.toMatchObject({
     code: 'E_UNSUPPORTED_SYSTEM',
-    message: expect.stringContaining('does not provide cgroups to containers (Cgroup Driver: none)') as string,
-    remedies: expect.arrayContaining(['corral up --runtime process  # does not need Docker']) as unknown,
+    message: expect.stringContaining(
+      'does not provide cgroups to containers (Cgroup Driver: none)',
+    ) as string,
+    remedies: expect.arrayContaining([
+      'corral up --runtime process  # does not need Docker',
+    ]) as unknown,
   });
 });
 
@@ -64,7 +68,7 @@ it('an engine whose disk is full is E_DISK_LOW before anything is made', async (
 
   await expect(checked).rejects.toMatchObject({
     code: 'E_DISK_LOW',
-    message: 'only 0 MiB free in Docker\'s data directory (/proc), 512 MiB required',
+    message: "only 0 MiB free in Docker's data directory (/proc), 512 MiB required",
     remedies: ['corral gc  # removes leftovers of old clusters', 'docker system df'],
   });
 });

@@ -67,7 +67,9 @@ describe('a cluster', () => {
     expect(ask('hostname: a\n').refusal?.message).toBe(
       'mine.yaml has no settings under coreos.etcd2, but a central node must be an etcd member',
     );
-    expect(ask(`${store}    proxy: on\n`).refusal?.message).toContain('configures etcd2 as a proxy');
+    expect(ask(`${store}    proxy: on\n`).refusal?.message).toContain(
+      'configures etcd2 as a proxy',
+    );
     expect(ask(`${store}    prox: on\n`).refusal?.message).toContain('mine.yaml:5:5');
   });
 

@@ -51,7 +51,9 @@ it.each(['etcd2', 'etcd'])('is never our own %s, by what that says of itself', a
   const program = join(dirname(own), `${name}.js`);
   const folder = folderWith(`exec '${process.execPath}' '${program}' "$@"`);
 
-  await expect(findEtcd(asked, { PATH: folder })).rejects.toThrow(`${folder}/etcd is Corral's etcd`);
+  await expect(findEtcd(asked, { PATH: folder })).rejects.toThrow(
+    `${folder}/etcd is Corral's etcd`,
+  );
 });
 
 it('has to be there when its cluster starts again', () => {

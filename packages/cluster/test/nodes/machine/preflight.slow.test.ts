@@ -36,7 +36,9 @@ describe('the preflight', () => {
     expect(error.code).toBe('E_PORT_TAKEN');
     expect(error.exitCode).toBe(5);
     expect(error.message).toMatch(
-      new RegExp(`^Port 2380 is in use by ".+", pid ${process.pid}: cannot listen on 127.248.0.1:2380`),
+      new RegExp(
+        `^Port 2380 is in use by ".+", pid ${process.pid}: cannot listen on 127.248.0.1:2380`,
+      ),
     );
     expect(error.message).toContain('Nothing was created');
     expect(error.remedies[0]).toBe(`stop pid ${process.pid}`);

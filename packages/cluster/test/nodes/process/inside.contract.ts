@@ -83,9 +83,7 @@ export function describeInside(who: string, startNode: StartNode): void {
       expect(existsSync(join(folder, 'called'))).toBe(false);
       expect(log('a')).toMatch(/^Created symlink \S+example.service → \/dev\/null\.$/m);
       expect(log('a')).toMatch(/^Failed to stop x.service: Unit x.service not loaded.$/m);
-      expect(log('a')).toMatch(
-        /^docker: .* no container engine; use --runtime docker$/m,
-      );
+      expect(log('a')).toMatch(/^docker: .* no container engine; use --runtime docker$/m);
       expect(log('a')).toMatch(/^kexec: .* use --runtime docker$/m);
       expect(log('a')).toMatch(/^timedatectl: .* use --runtime docker$/m);
       expect(log('a')).toMatch(/^mount: .*(permission denied|must be superuser)/im);

@@ -57,7 +57,9 @@ describe('the reason why there are no name spaces', () => {
     const missing = 'unshare was not found on this machine: install util-linux';
 
     expect(whyRefused('spawn unshare ENOENT', readFrom({}))).toBe(missing);
-    expect(whyRefused('sh: 1: setpriv: not found', readFrom({}))).toContain('no setpriv');
+    expect(whyRefused('sh: 1: setpriv: not found', readFrom({}))).toContain(
+      'setpriv was not found',
+    );
   });
 
   it('is found where a kernel really refuses them', () => {
@@ -179,7 +181,9 @@ ExecStop=${touch}\nExecStopPost=${touch}`,
     if (how === 'restart') {
       process.kill(firstIn(pid), 'SIGKILL');
       await until('it to be refused', async () =>
-        /needs an isolated root file system: they are refused/.test((await unit('a'))?.reason ?? ''),
+        /needs an isolated root file system: they are refused/.test(
+          (await unit('a'))?.reason ?? '',
+        ),
       );
     }
     await node.stop();

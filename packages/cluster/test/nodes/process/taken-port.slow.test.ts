@@ -26,7 +26,9 @@ it('a start names the port of the store and who holds it, and works when it is f
     remedies: [`stop pid ${process.pid}`, expect.anything()],
   });
   expect((failure as Error).message).toMatch(
-    new RegExp(`^Port 2379 is in use by ".+", pid ${process.pid}: cannot listen on ${address}:2379$`),
+    new RegExp(
+      `^Port 2379 is in use by ".+", pid ${process.pid}: cannot listen on ${address}:2379$`,
+    ),
   );
   other.close();
   await once(other, 'close');

@@ -66,9 +66,13 @@ export async function changeImage(
   await former.rename({ name: formerOf(name) });
   await settleImage(place);
   if ((await engine.docker.getContainer(name).inspect()).Id === next.id) return;
-  throw new ClusterError('E_FAILED', 'the node was started in the meantime, so it keeps its previous image', {
-    remedies: [`corral node stop ${place.node}${nameFlag(place.key.name)}  # then retry`],
-  });
+  throw new ClusterError(
+    'E_FAILED',
+    'the node was started in the meantime, so it keeps its previous image',
+    {
+      remedies: [`corral node stop ${place.node}${nameFlag(place.key.name)}  # then retry`],
+    },
+  );
 }
 
 /** Ends a change that was interrupted, at any step: the node has one container then. */

@@ -145,7 +145,11 @@ export async function destroyCluster(
     // A removal that was under way already is not waited for by the engine.
     await clock.sleep(20);
   }
-  throw new ClusterError('E_FAILED', `"${key.name}" still has Docker resources that could not be removed`, {
-    remedies: [`docker ps -a --filter label=${clusterLabel}=${key.name}`, 'corral gc'],
-  });
+  throw new ClusterError(
+    'E_FAILED',
+    `"${key.name}" still has Docker resources that could not be removed`,
+    {
+      remedies: [`docker ps -a --filter label=${clusterLabel}=${key.name}`, 'corral gc'],
+    },
+  );
 }

@@ -19,7 +19,8 @@ export function checkControlGroups(address: string, { CgroupDriver: driver }: En
   if (driver !== 'none') return;
   throw new ClusterError(
     'E_UNSUPPORTED_SYSTEM',
-    `the Docker daemon at ${address} does not provide cgroups to containers ` + '(Cgroup Driver: none), but systemd in a container node needs them',
+    `the Docker daemon at ${address} does not provide cgroups to containers ` +
+      '(Cgroup Driver: none), but systemd in a container node needs them',
     {
       remedies: [
         "use the system's Docker daemon: DOCKER_HOST=unix:///var/run/docker.sock",

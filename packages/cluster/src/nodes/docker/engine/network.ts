@@ -32,10 +32,14 @@ export async function ensureNetwork(
       },
     });
   } catch (error) {
-    throw new ClusterError('E_FAILED', `cannot create the network ${subnet}: ${engineMessage(error)}`, {
-      cause: error,
-      remedies: ['corral gc', 'docker network ls  # shows the existing networks'],
-    });
+    throw new ClusterError(
+      'E_FAILED',
+      `cannot create the network ${subnet}: ${engineMessage(error)}`,
+      {
+        cause: error,
+        remedies: ['corral gc', 'docker network ls  # shows the existing networks'],
+      },
+    );
   }
 }
 
@@ -53,10 +57,14 @@ export async function removeNetwork({ docker }: Engine, name: string): Promise<v
     await network.remove();
   } catch (error) {
     if (statusOf(error) === 404) return;
-    throw new ClusterError('E_FAILED', `cannot remove the network ${name}: ${engineMessage(error)}`, {
-      cause: error,
-      remedies: ['corral gc'],
-    });
+    throw new ClusterError(
+      'E_FAILED',
+      `cannot remove the network ${name}: ${engineMessage(error)}`,
+      {
+        cause: error,
+        remedies: ['corral gc'],
+      },
+    );
   }
 }
 

@@ -155,8 +155,12 @@ export class DockerFiles implements FileSide {
   #failed(error: unknown): ClusterError {
     if (error instanceof ClusterError) return error;
     const { node } = this.#options;
-    return new ClusterError('E_FAILED', `cannot access the files of ${node}: ${engineMessage(error)}`, {
-      cause: error,
-    });
+    return new ClusterError(
+      'E_FAILED',
+      `cannot access the files of ${node}: ${engineMessage(error)}`,
+      {
+        cause: error,
+      },
+    );
   }
 }

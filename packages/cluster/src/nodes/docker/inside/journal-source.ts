@@ -120,7 +120,10 @@ export class Journal {
       const isOwnFailure = typeof code === 'number' && code < notRun;
       if (isOwnFailure || systemClock.now() >= deadline) {
         if (typeof code !== 'number') throw code;
-        throw unreadable(this.#options.node, `journalctl exited with ${code}: ${err.text().trim()}`);
+        throw unreadable(
+          this.#options.node,
+          `journalctl exited with ${code}: ${err.text().trim()}`,
+        );
       }
       await systemClock.sleep(dyingPauseMs);
     }
@@ -152,7 +155,7 @@ export class Journal {
       const { StatusCode: code } = (await reader.wait()) as { readonly StatusCode: number };
       const text = await fileIn(await reader.getArchive({ path: '/read' }));
       if (code === 0) return text;
-      throw unreadable(this.#options.node, `journalctl ended with ${code}: ${text.trim()}`);
+      throw unreadable(this.#options.node, `journalctl exited with ${code}: ${text.trim()}`);
     } finally {
       await reader.remove({ force: true, v: true });
     }

@@ -104,7 +104,8 @@ export class DockerLinks {
     if (!results.some((result) => result?.code === connectionsStay)) return;
     throw new ClusterError(
       'E_FAULT_UNAVAILABLE',
-      "reset is not available here, because this machine's kernel cannot close the connections " + 'of other processes (it lacks INET_DIAG_DESTROY, as the WSL2 kernel does)',
+      "reset is not available here, because this machine's kernel cannot close the connections " +
+        'of other processes (it lacks INET_DIAG_DESTROY, as the WSL2 kernel does)',
       {
         details: { fault: 'reset' },
         remedies: [
@@ -170,7 +171,8 @@ exit $filter`;
     if (result === undefined || result.code === 0) return;
     throw new ClusterError(
       'E_FAULT_UNAVAILABLE',
-      "delay is not available here, because this machine's kernel has no netem " + `(${result.stdout.trim().split('\n')[0] ?? ''}); a rate limit is available`,
+      "delay is not available here, because this machine's kernel has no netem " +
+        `(${result.stdout.trim().split('\n')[0] ?? ''}); a rate limit is available`,
       {
         details: { fault: 'slow' },
         remedies: [

@@ -24,7 +24,9 @@ export async function startPublicDiscovery(options: {
   const proxy: Server = createServer((request, response) => {
     const url = safeUrl(request.url ?? '');
     if (url?.protocol !== 'http:') {
-      response.writeHead(400).end('this is a proxy: request an absolute http:// URL, or use CONNECT\n');
+      response
+        .writeHead(400)
+        .end('this is a proxy: request an absolute http:// URL, or use CONNECT\n');
     } else if (url.hostname === publicHost) {
       request.url = url.pathname + url.search;
       handle(request, response);

@@ -54,7 +54,8 @@ function checkFolder(root: string, folder: string): void {
   const { link, to } = found;
   throw new UnitError(
     'E_UNIT_START',
-    `${link} is a symlink to ${to}, which is outside the node, because the node's servers ` + 'run on the host. Replace it with a directory or a relative symlink',
+    `${link} is a symlink to ${to}, which is outside the node, because the node's servers ` +
+      'run on the host. Replace it with a directory or a relative symlink',
   );
 }
 

@@ -146,7 +146,8 @@ export class NodeHolder {
       return this.#holder;
     } catch (error) {
       if (error instanceof NoNameSpaces) refusals.reason = error.message;
-      else this.#ownProblem = `cannot create the root file system of this node (${errorMessage(error)})`;
+      else
+        this.#ownProblem = `cannot create the root file system of this node (${errorMessage(error)})`;
       return undefined;
     }
   }
