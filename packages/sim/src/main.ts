@@ -9,7 +9,7 @@ if (parsed.kind === 'command') {
     clock: systemClock,
     out: (text) => void process.stdout.write(text),
     err: (text) => void process.stderr.write(text),
-    code: process.env['CORRAL_JUDGED_CODE'] ?? 'not known',
+    code: process.env['CORRAL_JUDGED_CODE'] ?? 'unknown',
   });
 } else if (parsed.kind === 'help') {
   process.stdout.write(usage);

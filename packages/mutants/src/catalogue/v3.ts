@@ -7,7 +7,7 @@ export const v3: readonly Mutant[] = [
   {
     name: 'range-without-barrier',
     rule: 'V1',
-    does: 'answers a linearizable Range from what it happens to have',
+    does: 'serves a linearizable Range from its local state, without a read barrier',
     file: 'kv-raft/src/api/v3/calls/kv-calls.ts',
     from: 'if (request.serializable) return read();',
     to: 'if (request.key.length >= 0) return read();',
@@ -17,7 +17,7 @@ export const v3: readonly Mutant[] = [
   {
     name: 'one-comparison-is-enough',
     rule: 'V2',
-    does: 'runs a transaction of which one comparison holds',
+    does: 'treats a transaction as successful if any one comparison is true',
     file: 'mvcc/src/keyspace/transaction.ts',
     from: 'if (!succeeded) break;',
     to: 'if (succeeded) break;',
@@ -27,7 +27,7 @@ export const v3: readonly Mutant[] = [
   {
     name: 'reads-one-too-far',
     rule: 'V3',
-    does: 'leaves out the revision from which a watcher wants to go on',
+    does: 'skips the start revision of a watch',
     file: 'mvcc/src/watch/watch-hub.ts',
     from: 'options.startRevision === 0 ? next : options.startRevision;',
     to: 'options.startRevision === 0 ? next : options.startRevision + 1;',
@@ -37,7 +37,7 @@ export const v3: readonly Mutant[] = [
   {
     name: 'renewal-forgotten',
     rule: 'V4',
-    does: 'renews a lease without giving it more time',
+    does: 'acknowledges a lease renewal without extending the lease',
     file: 'kv-raft/src/api/v3/machine/v3-machine.ts',
     from: 'if (result.ok) this.#renew(id, index);',
     to: 'if (result.ok) this.leaseTimes.granted(id, ttl);',
@@ -54,11 +54,11 @@ export const v3: readonly Mutant[] = [
   {
     name: 'leases-of-snapshots-stay',
     rule: 'V5',
-    does: 'never ends a lease that came with a snapshot',
+    does: 'never expires a lease that was restored from a snapshot',
     file: 'kv-raft/src/api/v3/machine/v3-machine.ts',
     from: 'this.leaseTimes.restore(this.store.leases());',
     to: '',
     aim,
-    violates: /lease .* is still there/,
+    violates: /lease .* still exists/,
   },
 ];

@@ -34,7 +34,7 @@ export class LargeDirectory {
   }
 
   unsettled(): string | undefined {
-    return this.#pending === 0 ? undefined : `${this.#pending} large requests have no answer`;
+    return this.#pending === 0 ? undefined : `${this.#pending} large requests got no response`;
   }
 
   async #live(): Promise<void> {
@@ -64,7 +64,7 @@ export class LargeDirectory {
     const { node } = JSON.parse(told.body) as { node: { nodes?: readonly unknown[] } };
     this.#world.verdicts.count('large listings');
     this.#world.verdicts.expect(node.nodes?.length === keys, 'a listing has all keys', () => {
-      return `${node.nodes?.length} of ${keys}`;
+      return `${node.nodes?.length} of ${keys} keys were listed`;
     });
   }
 

@@ -63,7 +63,7 @@ export class Watcher {
       const skipped = this.#judge.nextUserEvent(this.#next);
       const rule = 'watchers see every event once, in order';
       verdicts.expect(skipped === modifiedIndex, rule, () => {
-        return `${this.#name} waits for ${skipped} and hears of ${modifiedIndex}`;
+        return `${this.#name} expected index ${skipped}, but received ${modifiedIndex}`;
       });
       verdicts.count('events watched');
       this.#next = modifiedIndex + 1;
@@ -78,7 +78,7 @@ export class Watcher {
     const lost = this.#judge.index - this.#next;
     const rule = 'history is kept for those who come back';
     verdicts.expect(status === 200 || lost >= historyMax, rule, () => {
-      return `${this.#name} asks for ${this.#next}, is answered ${status}`;
+      return `${this.#name} requested index ${this.#next} and got HTTP status ${status}`;
     });
     const index = Number(headers.get('x-etcd-index'));
     if (status === 200) this.#next = Math.max(this.#next, Math.min(index, this.#judge.index) + 1);

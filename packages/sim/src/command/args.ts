@@ -30,26 +30,37 @@ export type Parsed =
   | { readonly kind: 'help' }
   | { readonly kind: 'mistake'; readonly message: string };
 
-export const usage = `corral-sim: whole servers in a seeded world of virtual time, network and disk
+export const usage = `corral-sim: deterministic simulation of a cluster of Corral's etcd, with fault injection
 
-  corral-sim --seed N              one seed; --trace tells its story, --shrink finds a smaller world
-  corral-sim --seeds FROM..TO      many
-  corral-sim --minutes M           as many as there is time for, from --seed on
-  corral-sim crash-points          stops a member at each of its disk operations in turn
-  corral-sim corruption            damages one member's files at random
-  corral-sim scale                 how much --workers N (1000) ask of --members M (3)
+Members run in one process on a virtual clock, network and disk. The seed determines the whole run.
 
-  These three take --seed and -o, too; the others take all of these:
+Usage:
+  corral-sim --seed N           Run one seed
+  corral-sim --seeds FROM..TO   Run a range of seeds
+  corral-sim --minutes M        Run seeds for M minutes, starting at --seed or at a random seed
+  corral-sim crash-points       Crash a member at each of its disk operations, and check its recovery
+  corral-sim corruption         Corrupt a member's files at random, and check its recovery
+  corral-sim scale              Measure the load that fleet workers put on a cluster
 
-  --jobs J           processes (default: 1)
-  --profile NAME     the faults: ${profileNames.join(', ')} (default: swarm)
-  --world JSON       settings that replace what a seed draws, as --shrink prints them
-  --trace            tell what happens
-  --shrink           make the world of a failing seed smaller
-  -o json            the result as JSON on stdout
-  -h, --help
+Options for running seeds:
+  --jobs J          Number of parallel processes (default: 1)
+  --profile NAME    Which faults and workload to use (default: swarm, a random mix of faults).
+                    One of: ${profileNames.join(', ')}
+  --settings JSON   Override settings that the seed would choose, such as '{"members":5}'
+  --world JSON      Alias of --settings
+  --trace           Print the event log of the first seed to stderr
+  --shrink          If a seed fails, search for simpler settings that fail in the same way
 
-Exit codes: 0 nothing wrong, 2 bad arguments, 9 a rule was broken, 10 the simulation itself failed.
+Options for scale:
+  --workers N       Number of workers (default: 1000)
+  --members M       Number of members (default: 3)
+
+Options for all commands:
+  --seed N          The random seed
+  -o json           Print the result to stdout as JSON
+  -h, --help        Show this help
+
+Exit codes: 0 no violation, 2 invalid arguments, 9 an invariant was violated, 10 a bug in the simulator.
 `;
 
 /** `firstSeed` is the one to begin with, where none is given. */
@@ -73,6 +84,7 @@ function parse(words: readonly string[], firstSeed: number): Parsed {
       minutes: text,
       jobs: text,
       profile: text,
+      settings: text,
       world: text,
       trace: flag,
       shrink: flag,
@@ -86,15 +98,18 @@ function parse(words: readonly string[], firstSeed: number): Parsed {
   const kind = kindOf(positionals);
   const { seed, seeds, minutes } = values;
   const ignored = (
-    ['seeds', 'minutes', 'jobs', 'profile', 'world', 'trace', 'shrink'] as const
+    ['seeds', 'minutes', 'jobs', 'profile', 'settings', 'world', 'trace', 'shrink'] as const
   ).find((name) => kind !== 'seeds' && values[name] !== undefined && values[name] !== false);
-  if (ignored !== undefined) throw new Error(`--${ignored} means nothing to ${kind}`);
+  if (ignored !== undefined) throw new Error(`--${ignored} cannot be used with the ${kind} command`);
   for (const name of ['workers', 'members'] as const) {
     if (kind === 'scale' || values[name] === undefined) continue;
-    throw new Error(`--${name} belongs to the command scale`);
+    throw new Error(`--${name} can only be used with the scale command`);
   }
   if (seed !== undefined && seeds !== undefined) {
-    throw new Error('--seed and --seeds exclude each other: give one of them');
+    throw new Error('--seed and --seeds cannot be used together');
+  }
+  if (values.settings !== undefined && values.world !== undefined) {
+    throw new Error('--world is an alias of --settings: pass only one of them');
   }
   const [from, to] =
     seeds === undefined
@@ -102,7 +117,7 @@ function parse(words: readonly string[], firstSeed: number): Parsed {
       : range(seeds);
   const time = number('minutes', minutes, 0.01);
   if (kind === 'seeds' && seed === undefined && seeds === undefined && time === undefined) {
-    throw new Error('say which seeds: --seed N, --seeds FROM..TO or --minutes M');
+    throw new Error('specify which seeds to run: --seed N, --seeds FROM..TO or --minutes M');
   }
   const command: Command = {
     kind,
@@ -111,7 +126,7 @@ function parse(words: readonly string[], firstSeed: number): Parsed {
     minutes: time,
     jobs: number('jobs', values.jobs, 1) ?? 1,
     profile: oneOf('profile', values.profile ?? 'swarm', profileNames),
-    world: worldOf(values.world),
+    world: worldOf(values.settings ?? values.world),
     trace: values.trace,
     shrink: values.shrink,
     output: oneOf('output', values.output ?? 'text', ['text', 'json']),
@@ -122,7 +137,7 @@ function parse(words: readonly string[], firstSeed: number): Parsed {
 }
 
 function kindOf([word, more]: readonly string[]): Command['kind'] {
-  if (more !== undefined) throw new Error(`"${more}" is one word too many`);
+  if (more !== undefined) throw new Error(`unexpected argument "${more}"`);
   if (word === undefined) return 'seeds';
   return oneOf('command', word, ['seeds', 'crash-points', 'corruption', 'scale'] as const);
 }
@@ -132,14 +147,14 @@ function number(name: string, text: string | undefined, least = 0): number | und
   const value = Number(text);
   const whole = name === 'minutes' || Number.isInteger(value);
   if (text.trim() !== '' && whole && value >= least && value < 2 ** 32) return value;
-  const what = name === 'minutes' ? 'a number' : 'a whole number';
-  throw new Error(`--${name} takes ${what} from ${least} on, not "${text}"`);
+  const what = name === 'minutes' ? 'a number' : 'an integer';
+  throw new Error(`--${name} must be ${what} of at least ${least}, not "${text}"`);
 }
 
 function range(text: string): [number, number] {
   const [from, to] = (/^(\d+)\.\.(\d+)$/.exec(text) ?? []).slice(1).map(Number);
   if (from === undefined || to === undefined || from > to) {
-    throw new Error(`--seeds takes FROM..TO, such as 1..1000, not "${text}"`);
+    throw new Error(`--seeds must be a range FROM..TO, such as 1..1000, not "${text}"`);
   }
   return [from, to];
 }
@@ -147,7 +162,7 @@ function range(text: string): [number, number] {
 function oneOf<T extends string>(name: string, text: string, known: readonly T[]): T {
   const found = known.find((one) => one === text);
   if (found !== undefined) return found;
-  throw new Error(`there is no ${name} "${text}". There are ${known.join(', ')}`);
+  throw new Error(`unknown ${name} "${text}". Choose one of: ${known.join(', ')}`);
 }
 
 function worldOf(text: string | undefined): Partial<SimOptions> {
@@ -156,9 +171,9 @@ function worldOf(text: string | undefined): Partial<SimOptions> {
   try {
     world = JSON.parse(text);
   } catch (error) {
-    throw new Error(`--world takes JSON: ${errorMessage(error)}`, { cause: error });
+    throw new Error(`--settings is not valid JSON: ${errorMessage(error)}`, { cause: error });
   }
-  if (typeof world !== 'object' || world === null) throw new Error('--world takes a JSON object');
+  if (typeof world !== 'object' || world === null) throw new Error('--settings must be a JSON object');
   const { everyMs } = world as Partial<SimOptions>;
   for (const kind of Object.keys(everyMs ?? {})) oneOf('fault', kind, faultKinds);
   return world;

@@ -59,7 +59,7 @@ async function tellScale(command: Command, around: Surroundings): Promise<number
     return exitCode.fine;
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
-    around.out(`a rule was broken: ${error.message}\ncode: ${around.code}\n`);
+    around.out(`invariant violated: ${error.message}\ncode: ${around.code}\n`);
     return exitCode.violation;
   }
 }
@@ -77,12 +77,12 @@ async function runDiskCheck(command: Command, around: Surroundings): Promise<num
       ? await checkCrashPoints({ seed, operations: 2_000, variants: 8, onProgress })
       : await checkCorruption({ seed, damages: 10_000, onProgress });
   const { points, recoveries, refused, violation } = found;
-  const what = kind === 'crash-points' ? 'disk operations' : 'damages';
-  const codes = Object.entries(refused).map(([code, n]) => `, ${n} refused with ${code}`);
+  const what = kind === 'crash-points' ? 'disk operations' : 'corruptions';
+  const codes = Object.entries(refused).map(([code, n]) => `, ${n} refused to start with ${code}`);
   const verdict =
     violation === undefined
-      ? 'no acknowledged entry was lost without a word'
-      : `a rule was broken: ${violation}\n  again: corral-sim ${kind} --seed ${seed}`;
+      ? 'no acknowledged entry was silently lost'
+      : `invariant violated: ${violation}\n  reproduce: corral-sim ${kind} --seed ${seed}`;
   const text = `${points} ${what}, ${recoveries} recoveries${codes.join('')}\n${verdict}\n`;
   tellResult({ seed, ...found }, text, command, around);
   return violation === undefined ? exitCode.fine : exitCode.violation;
@@ -115,7 +115,7 @@ async function shrinkFailure(
   command: Command,
   { out, err }: Surroundings,
 ): Promise<void> {
-  err(`looking for a smaller world in which seed ${seed} breaks the rule "${invariant}"\n`);
+  err(`shrinking: searching for simpler settings with which seed ${seed} still violates "${invariant}"\n`);
   const small = await shrink(seed, command.profile, command.world, (found) => {
     err(`  ${JSON.stringify(found)}\n`);
   });
@@ -125,14 +125,14 @@ async function shrinkFailure(
 /** Shows a seed again. */
 function lineFor(seed: number, { profile: name, world }: Command): string {
   const flag = name === 'swarm' ? '' : ` --profile ${name}`;
-  const changed = Object.keys(world).length === 0 ? '' : ` --world '${JSON.stringify(world)}'`;
+  const changed = Object.keys(world).length === 0 ? '' : ` --settings '${JSON.stringify(world)}'`;
   return `corral-sim --seed ${seed}${flag}${changed} --trace`;
 }
 
 function progress({ seeds, virtualMs, cpuMs, failures }: Report): string {
   const rate = Math.round(virtualMs / Math.max(1, cpuMs));
-  const failed = failures.length === 0 ? 'no rule broken' : `${failures.length} failed`;
-  return `${seeds} seeds, ${Math.round(virtualMs / 1000)} simulated s (${rate} a CPU-second), ${failed}`;
+  const failed = failures.length === 0 ? 'no violations' : `${failures.length} failed`;
+  return `${seeds} seeds, ${Math.round(virtualMs / 1000)} simulated s (${rate} per CPU second), ${failed}`;
 }
 
 function asText(sum: Report, command: Command): string {
@@ -147,17 +147,17 @@ function seen({ counts }: Report): string {
     names.map((name) => `${name.replace(/^fault /, '')} ${counts[name] ?? 0}`).join(', ');
   const faults = faultKinds.map((kind) => `fault ${kind}`);
   const others = Object.keys(counts).filter((name) => !name.startsWith('fault '));
-  return `faults: ${told(faults)}\nseen: ${told(others.sort())}\n`;
+  return `faults: ${told(faults)}\nevents: ${told(others.sort())}\n`;
 }
 
 /** Seed, rule, the last events, and how to see it again. */
 function describe(failure: Failure, command: Command): string {
   return [
-    `seed ${failure.seed} broke a rule after ${(failure.at / 1000).toFixed(3)} simulated seconds`,
+    `seed ${failure.seed} violated an invariant after ${(failure.at / 1000).toFixed(3)} simulated seconds`,
     `  ${failure.message.split('\n').slice(0, 12).join('\n  ')}`,
-    '  what came before:',
+    '  preceding events:',
     ...failure.story.map((line) => `  ${line}`),
-    `  again: ${lineFor(failure.seed, command)}`,
+    `  reproduce: ${lineFor(failure.seed, command)}`,
     '',
   ].join('\n');
 }

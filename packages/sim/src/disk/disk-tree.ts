@@ -126,7 +126,7 @@ export class FileNode {
     if (kind === 'cut') {
       this.#bytes.fill(0, at);
       this.#size = this.#durableSize = at;
-      return `cut at ${at}`;
+      return `truncated at byte ${at}`;
     }
     const sectorAt = (from: number): Buffer =>
       this.#bytes.subarray(from, Math.min(end, from + sectorBytes));
@@ -136,7 +136,7 @@ export class FileNode {
     else if (kind === 'zero') here.fill(0);
     else there.copy(here);
     if (kind === 'swap') before.copy(there);
-    return `${kind} at ${at}`;
+    return `${kind} at byte ${at}`;
   }
 
   copy(): FileNode {

@@ -67,7 +67,7 @@ export class SimDisk {
     const paths = this.files('/data/member').filter((path) => !path.endsWith('.tmp'));
     const path = paths[prng.below(paths.length)];
     const file = path === undefined ? undefined : this.node(path);
-    if (path === undefined || file?.kind !== 'file') return 'nothing to damage';
+    if (path === undefined || file?.kind !== 'file') return 'no file to corrupt';
     return `${file.damage(prng, kind)} in ${path}`;
   }
 

@@ -158,7 +158,7 @@ export class Nemesis {
     const wiped = prng.next() < 0.2;
     const { isKnown } = machine;
     this.#kill(machine, 'power', lasting);
-    this.#world.tell(`${machine.host}: ${wiped ? 'its disk is gone' : machine.disk.damage(prng)}`);
+    this.#world.tell(`${machine.host}: ${wiped ? 'disk wiped' : machine.disk.damage(prng)}`);
     if (wiped) machine.disk.wipe();
     machine.damaged = true;
     // It comes back under its old name where the others can tell it not to.

@@ -64,7 +64,7 @@ export class Operator {
   #add(machine: Machine, via: Machine, learns = false): void {
     const urls = [urlOf(machine)];
     const how = learns ? ' as a learner' : '';
-    this.#world.tell(`${machine.host} shall be added${how}, says ${via.host}`);
+    this.#world.tell(`request to ${via.host}: add ${machine.host}${how}`);
     this.#ask(
       via,
       (backend) => (learns ? backend.addLearner(urls) : backend.addMember(urls)),
@@ -77,7 +77,7 @@ export class Operator {
   }
 
   #promote({ id }: Member, via: Machine): void {
-    this.#world.tell(`${id} shall vote, says ${via.host}`);
+    this.#world.tell(`request to ${via.host}: promote ${id}`);
     this.#ask(
       via,
       (backend) => backend.promoteMember(id),
@@ -90,7 +90,7 @@ export class Operator {
   #remove(machine: Machine, via: Machine): void {
     const id = machine.role?.id;
     if (id === undefined) return;
-    this.#world.tell(`${machine.host} (${id}) shall be removed, says ${via.host}`);
+    this.#world.tell(`request to ${via.host}: remove ${machine.host} (${id})`);
     this.#ask(
       via,
       (backend) => backend.removeMember(id),

@@ -113,7 +113,7 @@ class Call {
     this.#signal = signal;
     this.#resolve = resolve;
     this.#limit = process.setTimer(Math.min(timeoutMs, 2 ** 31), () =>
-      this.fail(new Error('no answer in time')),
+      this.fail(new Error('request timed out')),
     );
     signal?.addEventListener('abort', this.#onAbort, { once: true });
     if (signal?.aborted === true) this.#onAbort();

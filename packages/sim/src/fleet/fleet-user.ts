@@ -92,7 +92,7 @@ export class FleetUser {
     const targetState = wish.targetState === 'launched' ? 'loaded' : 'launched';
     await this.#insist(() => this.#registry.setTargetState(name, targetState));
     this.wishes.set(name, { ...wish, targetState });
-    this.#world.tell(`the user wants ${name} ${targetState}`);
+    this.#world.tell(`the user sets the target state of ${name} to ${targetState}`);
   }
 
   async #insist(wish: () => Promise<unknown>): Promise<void> {

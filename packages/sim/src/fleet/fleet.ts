@@ -66,12 +66,12 @@ export class FleetCluster {
 
   /** A unit that is not where its user wants it, if any. */
   unsettled(): string | undefined {
-    if (this.#user.isBusy) return 'the registry takes no wish of a user';
+    if (this.#user.isBusy) return 'a user's change to fleet's registry has not completed';
     for (const [name, wish] of this.#user.wishes) {
       const hosts = this.#hostsOf(name);
       const count = this.#wanted(wish);
       if (hosts.length !== count)
-        return `${name} runs on ${hosts.length} machines, not on ${count}`;
+        return `${name} runs on ${hosts.length} machines; expected ${count}`;
     }
     return undefined;
   }
@@ -92,7 +92,7 @@ export class FleetCluster {
     verdicts.expect(
       isActive || !isWanted || !isUntouched,
       'units go on while the store has no majority',
-      () => `${unit} stops on ${host}`,
+      () => `${unit} stopped on ${host}`,
     );
     if (!isActive) return;
     verdicts.count('unit started');
@@ -101,7 +101,7 @@ export class FleetCluster {
     verdicts.expect(
       others.length === 0 || isGlobal,
       'a unit runs on one machine',
-      () => `${unit} starts on ${host} and still runs on ${others.join(', ')}`,
+      () => `${unit} started on ${host} while it was still running on ${others.join(', ')}`,
     );
   }
 
@@ -126,7 +126,7 @@ export class FleetCluster {
         verdicts.expect(
           this.#hostsOf(unit).length === 1,
           'units of a lost machine run again in time',
-          () => `${unit} runs nowhere, and ${lost.host} was lost at ${lostMs}`,
+          () => `${unit} is not running anywhere; ${lost.host} was lost at ${lostMs} ms`,
         );
       }
     });

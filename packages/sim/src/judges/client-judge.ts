@@ -39,7 +39,7 @@ export class ClientJudge {
       if (index === undefined) return;
       const fresh = index >= asked.floor;
       const rule = 'a refusal judges the present state';
-      this.#verdicts.expect(fresh, rule, () => `${asked.who}: ${index}, not ${asked.floor}`);
+      this.#verdicts.expect(fresh, rule, () => `${asked.who} was rejected at index ${index}, but ${asked.floor} had already been observed`);
       this.floor = Math.max(this.floor, index);
       return;
     }
@@ -52,10 +52,10 @@ export class ClientJudge {
     const event = this.#store.event(modifiedIndex);
     const held = event?.node.key === key;
     const rule = 'what is acknowledged was applied';
-    this.#verdicts.expect(held, rule, () => `${who}: ${action.kind} ${key} at ${modifiedIndex}`);
+    this.#verdicts.expect(held, rule, () => `${who}: ${action.kind} ${key} at index ${modifiedIndex}`);
     const later = modifiedIndex > floor;
     const order = 'writes take effect between question and answer';
-    this.#verdicts.expect(later, order, () => `${who}: ${modifiedIndex}, but ${floor} was known`);
+    this.#verdicts.expect(later, order, () => `${who} wrote at index ${modifiedIndex}, but ${floor} had already been observed`);
     this.floor = Math.max(this.floor, modifiedIndex);
   }
 
@@ -67,15 +67,15 @@ export class ClientJudge {
       const { modifiedIndex, value } = node;
       const fresh = modifiedIndex >= newest;
       this.#verdicts.expect(fresh, rule, () => {
-        return `${who} reads ${key} of ${modifiedIndex}, but ${newest} was known`;
+        return `${who} read ${key} from index ${modifiedIndex}, but ${newest} had already been observed`;
       });
       const real = this.#store.event(modifiedIndex)?.node.value === value;
-      this.#verdicts.expect(real, rule, () => `${who} reads ${value}, which nobody wrote`);
+      this.#verdicts.expect(real, rule, () => `${who} read ${value}, which was never written`);
       this.floor = Math.max(this.floor, modifiedIndex);
       return;
     }
     const gone = this.#absentSince(key, newest);
-    this.#verdicts.expect(gone, rule, () => `${who} misses ${key}, which ${newest} had set`);
+    this.#verdicts.expect(gone, rule, () => `${who} did not find ${key}, which was set at index ${newest}`);
   }
 
   /** A plain read may be old, but is of a state that was there. */
@@ -85,7 +85,7 @@ export class ClientJudge {
     const event = this.#store.event(modifiedIndex);
     const real = event?.node.key === key && event.node.value === value;
     const rule = 'plain reads tell what was written';
-    this.#verdicts.expect(real, rule, () => `${who} reads ${key}=${value} of ${modifiedIndex}`);
+    this.#verdicts.expect(real, rule, () => `${who} read ${key}=${value}, which was not written at index ${modifiedIndex}`);
   }
 
   /** True if the key was absent at `index` or at any time after it. */

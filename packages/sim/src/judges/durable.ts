@@ -115,7 +115,7 @@ export function checkTail(
   const found: Tail = { term, vote, lastIndex, lastTerm: last?.term ?? 0 };
   const fits = tails.some((tail) => tailKeys.every((key) => tail[key] === found[key]));
   verdicts.expect(fits, 'what was durable survives a crash', () => {
-    return `${id} finds ${JSON.stringify(found)}, of ${JSON.stringify(tails)}`;
+    return `${id} recovered ${JSON.stringify(found)}; expected one of ${JSON.stringify(tails)}`;
   });
 }
 

@@ -33,7 +33,7 @@ export class StoreJudge {
     const see = (event: Event): void => {
       const ordered = event.storeIndex > last;
       const rule = 'watchers see each event once, in order';
-      this.#verdicts.expect(ordered, rule, () => `${id}: ${event.storeIndex} behind ${last}`);
+      this.#verdicts.expect(ordered, rule, () => `${id}: event ${event.storeIndex} came after event ${last}`);
       last = event.storeIndex;
       this.#applied(id, event);
     };
@@ -46,7 +46,7 @@ export class StoreJudge {
     const hash = store.hash();
     const known = this.#hashes.get(store.index) ?? hash;
     const rule = 'members are equal at equal index';
-    this.#verdicts.expect(known === hash, rule, () => `${id} differs at ${store.index}`);
+    this.#verdicts.expect(known === hash, rule, () => `${id} differs at index ${store.index}`);
     this.#hashes.set(store.index, hash);
   }
 
@@ -100,7 +100,7 @@ export class StoreJudge {
         const first = this.#values.get(value);
         const rule = 'a request takes effect once';
         const once = first === undefined;
-        this.#verdicts.expect(once, rule, () => `${describe(event)} at ${first} and ${index}`);
+        this.#verdicts.expect(once, rule, () => `${describe(event)} was applied at indexes ${first} and ${index}`);
         this.#values.set(value, index);
       }
       const changes = this.#changes.get(key);
@@ -111,7 +111,7 @@ export class StoreJudge {
     this.#verdicts.expect(
       isSame(known, event),
       'state machine safety',
-      () => `${id} has ${describe(event)} at ${index}; another member has ${describe(known)}`,
+      () => `${id} has ${describe(event)} at index ${index}; another member has ${describe(known)}`,
     );
   }
 

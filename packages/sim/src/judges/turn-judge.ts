@@ -30,10 +30,10 @@ export class TurnJudge implements Disposable {
     const bytes = process.answeredBytes;
     process.answeredBytes = 0;
     this.#verdicts.expect(steps <= stepsMax, 'turns of a member are short', () => {
-      return `${host} deals with ${steps} versions in one, of ${stepsMax}`;
+      return `${host} processed ${steps} key versions in one event-loop tick; the limit is ${stepsMax}`;
     });
     this.#verdicts.expect(bytes <= bytesMax, 'turns of a member are short', () => {
-      return `${host} answers with ${bytes} bytes in one, of ${bytesMax}`;
+      return `${host} sent ${bytes} response bytes in one event-loop tick; the limit is ${bytesMax}`;
     });
   }
 

@@ -88,7 +88,7 @@ export class V3Judge {
     const { hash } = result.response;
     const known = this.#hashes.get(store.revision) ?? hash;
     this.#verdicts.expect(known === hash, 'v3 stores are equal at equal revisions', () => {
-      return `${host} differs at ${store.revision}`;
+      return `${host} differs at revision ${store.revision}`;
     });
     this.#hashes.set(store.revision, hash);
   }
@@ -102,7 +102,7 @@ export class V3Judge {
     const isOld = name === 'range' && request[1].serializable;
     if (!isOld) {
       this.#verdicts.expect(revision >= floor, 'v3 calls are linearizable', () => {
-        return `${who}: ${name} of revision ${revision}, but ${floor} was known`;
+        return `${who}: ${name} returned revision ${revision}, but revision ${floor} had already been observed`;
       });
       this.floor = Math.max(this.floor, revision);
     }
@@ -111,7 +111,7 @@ export class V3Judge {
     const expected = isWrite ? this.#run(request, revision - 1) : text;
     const isRight = text === expected && (!isWrite || revision > floor);
     this.#verdicts.expect(isRight, 'v3 answers are those of the model', () => {
-      return `${who}: ${name} ${writeJson(typeOf(name, 'request'), request[1])}\n is told ${text}\n not ${expected}`;
+      return `${who}: ${name} ${writeJson(typeOf(name, 'request'), request[1])}\n received ${text}\n expected ${expected}`;
     });
   }
 
@@ -136,7 +136,7 @@ export class V3Judge {
         describe(known) === describe(changes),
         'v3 members apply the same',
         () => {
-          return `${host} has ${describe(changes)} at ${revision}; another member ${describe(known)}`;
+          return `${host} has ${describe(changes)} at revision ${revision}; another member has ${describe(known)}`;
         },
       );
       return;
@@ -152,7 +152,7 @@ export class V3Judge {
   #wrote({ value, modRevision }: KeyValue): void {
     const first = this.#values.get(value) ?? modRevision;
     this.#verdicts.expect(first === modRevision, 'a v3 call takes effect once', () => {
-      return `${value} at ${first} and ${modRevision}`;
+      return `${value} was written at revisions ${first} and ${modRevision}`;
     });
     this.#values.set(value, modRevision);
   }

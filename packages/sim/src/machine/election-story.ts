@@ -1,5 +1,5 @@
 // Elections as the story of a world tells them: who stands with which end of the log, who votes for whom, and why a
-// voter refuses. Before a member stands, it asks who would vote for it (pre-vote).
+// voter refuses. Before a member stands, it starts a pre-vote (pre-vote).
 import type { Message, NodeId, RaftNode, VoteRequest } from '@corral/raft';
 
 /** The facts that a voter has when it is asked. */
@@ -36,7 +36,7 @@ export class ElectionStory {
       why,
     });
     if (preVote || request.transfer || request.term <= term || !inLease) return;
-    this.#once(from, `${this.#id} gives ${from} no answer in term ${request.term}: ${why}`);
+    this.#once(from, `${this.#id} ignores the vote request of ${from} in term ${request.term}: ${why}`);
   }
 
   /** The requests and answers that the member sends. */
@@ -52,15 +52,15 @@ export class ElectionStory {
       : granted
         ? 'votes'
         : 'does not vote';
-    const reason = granted ? `its own log ends with ${end}` : why;
+    const reason = granted ? `its own log ends at ${end}` : why;
     this.#once(to, `${this.#id} ${does} for ${to} in term ${term}: ${reason}`);
   }
 
   #stands({ term, preVote, transfer, lastIndex, lastTerm }: VoteRequest): void {
-    const stands = transfer ? 'stands, as the leader wants,' : 'stands';
-    const does = preVote ? 'asks who would vote for it' : stands;
+    const stands = transfer ? 'campaigns after a leadership transfer' : 'campaigns';
+    const does = preVote ? 'starts a pre-vote' : stands;
     const end = endOf(lastIndex, lastTerm);
-    this.#once(this.#id, `${this.#id} ${does} in term ${term}: its log ends with ${end}`);
+    this.#once(this.#id, `${this.#id} ${does} in term ${term}: its log ends at ${end}`);
   }
 
   #once(candidate: NodeId, text: string): void {
@@ -73,14 +73,14 @@ export class ElectionStory {
 /** The first reason against a vote, in the order in which a member looks at them. */
 export function whyNot(voter: Voter, request: VoteRequest): string {
   const { term, role, leader, inLease, vote, lastIndex, lastTerm } = voter;
-  const led = role === 'leader' ? 'it leads itself' : `it follows ${leader}`;
+  const led = role === 'leader' ? 'it is the leader' : `it follows ${leader}`;
   if (request.term < term) return `it is in term ${term}`;
   if (request.term > term && inLease && !request.transfer) return led;
   const isBehind =
     request.lastTerm < lastTerm || (request.lastTerm === lastTerm && request.lastIndex < lastIndex);
-  if (isBehind) return `its own log ends with ${endOf(lastIndex, lastTerm)}`;
-  if (request.term === term && vote !== undefined) return `it has voted for ${vote}`;
-  return leader === undefined ? 'it awaits the end of another election' : led;
+  if (isBehind) return `its own log ends at ${endOf(lastIndex, lastTerm)}`;
+  if (request.term === term && vote !== undefined) return `it has already voted for ${vote}`;
+  return leader === undefined ? 'it is waiting for another election to finish' : led;
 }
 
 function keyOf(candidate: NodeId, preVote: boolean): string {

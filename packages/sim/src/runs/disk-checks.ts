@@ -60,7 +60,7 @@ export async function checkCrashPoints(options: {
     // Before its log is open there is nothing that it has promised.
     if (machine.view === undefined) return;
     const number = machine.disk.operations;
-    const where = `stopped at operation ${number} (${kind} ${path})`;
+    const where = `crashed at disk operation ${number} (${kind} ${path})`;
     const tails = machine.possibleTails;
     for (let i = 0; i < variants; i += 1) {
       copies.push({ disk: machine.disk.copy(prng.fork(`${number} ${i}`)), tails, where });
@@ -74,7 +74,7 @@ export async function checkCrashPoints(options: {
     for (const copy of copies.splice(0)) {
       copy.disk.crash();
       const refused = await recover(world, found, copy);
-      if (refused !== undefined) found.violation ??= `${copy.where}: does not start, ${refused}`;
+      if (refused !== undefined) found.violation ??= `${copy.where}: the member failed to start with ${refused}`;
     }
     onProgress(found.points);
   }

@@ -117,7 +117,7 @@ function work(
       next();
     });
     child.on('exit', (code, signal) => {
-      reject(new Error(`a process of the simulation ended by itself (${signal ?? code})`));
+      reject(new Error(`a simulation process exited unexpectedly (${signal ?? code})`));
     });
     next();
   });

@@ -112,8 +112,8 @@ export function describeScale({ workers, members, start, calm, failover }: Scale
   const rows = [
     columns,
     row('all workers start', start),
-    row('steady', calm),
-    row('the leader dies', failover),
+    row('steady state', calm),
+    row('leader is killed', failover),
   ];
   const lines = rows.map(([name = '', ...cells]) =>
     [
@@ -122,7 +122,7 @@ export function describeScale({ workers, members, start, calm, failover }: Scale
     ].join(''),
   );
   return [
-    `${workers} workers on ${members} members: answers a second, of all members together`,
+    `${workers} workers on ${members} members: responses per second, summed over all members`,
     ...lines,
     '',
   ].join('\n');

@@ -73,18 +73,18 @@ export class LargeUser {
       const own = kvs.filter(({ key }) => key.startsWith(`${largeKeys.key}${part}`));
       const values = new Set(own.map(({ value }) => value));
       const isWhole = own.length === 0 || (own.length === this.#keys && values.size === 1);
-      this.#expectWhole(isWhole, `${own.length} keys, with ${values.size} values, are listed`);
+      this.#expectWhole(isWhole, `${own.length} keys with ${values.size} distinct values were listed`);
     }
   }
 
   async #delete(): Promise<void> {
     const { deleted = 0 } = (await this.#ask(rpcs.deleteRange, largeKeys)) ?? {};
-    this.#expectWhole(deleted % this.#keys === 0, `${deleted} keys are deleted`);
+    this.#expectWhole(deleted % this.#keys === 0, `${deleted} keys were deleted`);
   }
 
   #expectWhole(isWhole: boolean, found: string): void {
     this.#world.verdicts.expect(isWhole, 'a v3 transaction is seen whole', () => {
-      return `${found}, where transactions write ${this.#keys}`;
+      return `${found}, but each transaction writes ${this.#keys} keys`;
     });
   }
 

@@ -49,13 +49,13 @@ export class LeaseHolder {
     // The clock of a member may run faster, or slower.
     const earliest = held.renewedAt + held.ttlMs / (1 + options.clockSpread);
     verdicts.expect(loop.now >= earliest, 'no v3 lease ends early', () => {
-      return `${key} goes at ${loop.now}, before ${earliest}`;
+      return `${key} expired at ${loop.now} ms; the earliest allowed time is ${earliest} ms`;
     });
     const isCalm = Object.keys(options.everyMs).length === 0;
     const latest =
       held.leftAt + (2 * held.ttlMs + electionMsOf(options)) / (1 - options.clockSpread);
     verdicts.expect(!isCalm || loop.now <= latest, 'v3 leases end in time', () => {
-      return `${key} goes at ${loop.now}, after ${latest}`;
+      return `${key} expired at ${loop.now} ms; the latest allowed time is ${latest} ms`;
     });
   }
 

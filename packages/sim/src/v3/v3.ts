@@ -44,11 +44,11 @@ export class V3Cluster {
 
   unsettled(): string | undefined {
     const pending = this.#clients.pending + (this.#large?.pending ?? 0);
-    if (pending > 0) return `${pending} v3 calls have no answer`;
+    if (pending > 0) return `${pending} v3 calls got no response`;
     const missing = this.#watchers.find((watcher) => watcher.missing !== undefined)?.missing;
-    if (missing !== undefined) return `a v3 watcher has not heard of ${missing}`;
+    if (missing !== undefined) return `a v3 watcher has not received ${missing}`;
     const [lease] = this.#world.leader?.v3?.store.leases() ?? [];
-    return lease === undefined ? undefined : `lease ${lease.id} is still there`;
+    return lease === undefined ? undefined : `lease ${lease.id} still exists`;
   }
 
   check(): void {

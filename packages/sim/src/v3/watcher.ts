@@ -52,7 +52,7 @@ export class V3Watcher {
     const { verdicts } = this.#world;
     if (compactRevision > 0) {
       verdicts.expect(compactRevision > this.#next, 'v3 history is kept until a compaction', () => {
-        return `${this.#name} asks for ${this.#next}, which ${compactRevision} has left`;
+        return `${this.#name} requested revision ${this.#next} and was rejected, although the compact revision is only ${compactRevision}`;
       });
       this.#next = Math.max(this.#next, compactRevision);
       return;
@@ -65,7 +65,7 @@ export class V3Watcher {
       this.#next = at + 1;
     }
     verdicts.expect(seen.join() === expected.join(), 'v3 watchers see each change once', () => {
-      return `${this.#name} hears of ${seen.join()}, not of ${expected.join()}`;
+      return `${this.#name} received ${seen.join()}; expected ${expected.join()}`;
     });
     if (events.length > 0) verdicts.count('v3 news watched');
   }

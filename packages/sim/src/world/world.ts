@@ -129,7 +129,7 @@ export class World implements Supervisor {
     this.#turns = turns;
     this.begin();
     await this.loop.runUntil(this.options.faultyMs);
-    this.tell('all faults end');
+    this.tell('all faults are healed');
     this.nemesis.heal();
     for (const part of this.#parts) part.heal?.();
     await this.#demandProgress();
@@ -194,7 +194,7 @@ export class World implements Supervisor {
   failedToStart(machine: Machine, error: unknown): void {
     const what = `${machine.host}: ${errorMessage(error)}`;
     if (machine.damaged && error instanceof DiskError) {
-      this.tell(`${machine.host} does not start: ${error.code}`);
+      this.tell(`${machine.host} fails to start: ${error.code}`);
       this.verdicts.count(`refused to start ${error.code}`);
       machine.kill('process');
       machine.broken = true;
@@ -213,7 +213,7 @@ export class World implements Supervisor {
     if (machine.broken) this.verdicts.count('refused to start E_BOOTSTRAPPED_BEFORE');
     const excused = machine.broken || (disk.troubled && isDiskFailure(error));
     this.verdicts.expect(excused, 'a member goes on', () => `${machine.host}: ${text}`);
-    this.tell(`${machine.host} ends: ${errorMessage(error)}`);
+    this.tell(`${machine.host} exits: ${errorMessage(error)}`);
     this.#restart(machine);
   }
 
@@ -224,7 +224,7 @@ export class World implements Supervisor {
         this.wasRemoved(machine, process);
         return;
       }
-      this.tell(`${machine.host} has left`);
+      this.tell(`${machine.host} has left the cluster`);
       machine.retire();
     });
   }
@@ -290,7 +290,7 @@ export class World implements Supervisor {
     // A removal that somebody had asked for before may only now have been committed.
     const isVoter = role === undefined || this.leader?.core?.voters.has(role.id) !== false;
     if (this.leader?.core?.term !== term && isVoter) {
-      throw new Violation('a leader stays', `that of term ${term} was deposed without a fault`);
+      throw new Violation('a leader stays', `the leader of term ${term} was deposed although no fault was active`);
     }
     for (const { host, backend } of this.machines) {
       if (backend !== undefined) this.judge.store.compare(host, backend.store);
@@ -309,7 +309,7 @@ export class World implements Supervisor {
     );
     if (verdict.kind === 'linearizable') return;
     const rule = 'the history is linearizable';
-    if (verdict.kind === 'unknown') throw new Violation(rule, `${verdict.key} was not decided`);
+    if (verdict.kind === 'unknown') throw new Violation(rule, `the checker reached no verdict for ${verdict.key}`);
     const part = verdict.operations.map((operation) => JSON.stringify(operation)).join('\n');
     throw new Violation(rule, `${verdict.key}: ${verdict.reason}\n${part}`);
   }
@@ -324,27 +324,27 @@ export class World implements Supervisor {
   #unsettledStore(acknowledged: () => boolean): string | undefined {
     const { leader } = this;
     const backend = leader?.backend;
-    if (leader?.core === undefined || backend === undefined) return 'nobody leads';
-    if (!acknowledged()) return 'a write is not acknowledged';
+    if (leader?.core === undefined || backend === undefined) return 'there is no leader';
+    if (!acknowledged()) return 'a new write was not acknowledged';
     const waiting = this.machines.find(({ backend: one }) => {
       return (one?.counters().get('etcd_server_proposals_pending') ?? 0) > 0;
     });
-    if (waiting !== undefined) return `${waiting.host} has proposals without an answer`;
-    if (this.clients.pending > 0) return `${this.clients.pending} requests have no answer`;
+    if (waiting !== undefined) return `${waiting.host} still has pending proposals`;
+    if (this.clients.pending > 0) return `${this.clients.pending} requests got no response`;
     const missing = this.watchers.find((watcher) => watcher.missing !== undefined)?.missing;
-    if (missing !== undefined) return `a watcher has not heard of ${missing}`;
+    if (missing !== undefined) return `a watcher has not received ${missing}`;
     const due = this.leases.overdue(leader);
-    if (due !== undefined) return `${due} is still there, though its time is over`;
+    if (due !== undefined) return `${due} still exists although its TTL has expired`;
     const stopping = this.machines.find((machine) => machine.stopping);
-    if (stopping !== undefined) return `${stopping.host} is still being stopped`;
+    if (stopping !== undefined) return `${stopping.host} is still shutting down`;
     const { commit, voters, learners, term } = leader.core;
     for (const id of [...voters, ...learners]) {
       const machine = this.machines.find(({ role }) => role?.id === id);
       const core = machine?.core;
       if (core === undefined) return `${machine?.host ?? id} is down`;
-      if (core.term !== term || core.leader === undefined) return `${id} follows nobody`;
+      if (core.term !== term || core.leader === undefined) return `${id} does not follow the current leader`;
       const applied = machine?.backend?.raft.appliedIndex;
-      if (applied !== commit) return `${id} has applied ${applied} of ${commit}`;
+      if (applied !== commit) return `${id} has applied index ${applied}; the commit index is ${commit}`;
     }
     return undefined;
   }

@@ -13,6 +13,7 @@ describe('the command line', () => {
   it('takes the checks of one disk, and settings as they are printed', () => {
     expect(parsed('crash-points')).toMatchObject({ kind: 'crash-points', from: 42 });
     expect(parsed('corruption --seed 3')).toMatchObject({ kind: 'corruption', from: 3 });
+    expect(parsed('--seed 7 --settings {"members":3}')).toMatchObject({ world: { members: 3 } });
     expect(parsed('--seed 7 --world {"members":3}')).toMatchObject({ world: { members: 3 } });
   });
 
@@ -22,23 +23,25 @@ describe('the command line', () => {
   });
 
   it.each([
-    ['', 'say which seeds: --seed N, --seeds FROM..TO or --minutes M'],
-    ['--seed x', '--seed takes a whole number from 0 on, not "x"'],
-    ['--seeds 9..1', '--seeds takes FROM..TO, such as 1..1000, not "9..1"'],
-    ['--seed 1 --seeds 1..2', '--seed and --seeds exclude each other: give one of them'],
-    ['--minutes soon', '--minutes takes a number from 0.01 on, not "soon"'],
-    ['chaos', 'there is no command "chaos". There are seeds, crash-points, corruption, scale'],
-    ['--seed 1 --workers 5', '--workers belongs to the command scale'],
-    ['scale --members 0', '--members takes a whole number from 1 on, not "0"'],
-    ['scale --jobs 2', '--jobs means nothing to scale'],
-    ['corruption twice', '"twice" is one word too many'],
+    ['', 'specify which seeds to run: --seed N, --seeds FROM..TO or --minutes M'],
+    ['--seed x', '--seed must be an integer of at least 0, not "x"'],
+    ['--seeds 9..1', '--seeds must be a range FROM..TO, such as 1..1000, not "9..1"'],
+    ['--seed 1 --seeds 1..2', '--seed and --seeds cannot be used together'],
+    ['--minutes soon', '--minutes must be a number of at least 0.01, not "soon"'],
+    ['chaos', 'unknown command "chaos". Choose one of: seeds, crash-points, corruption, scale'],
+    ['--seed 1 --workers 5', '--workers can only be used with the scale command'],
+    ['scale --members 0', '--members must be an integer of at least 1, not "0"'],
+    ['scale --jobs 2', '--jobs cannot be used with the scale command'],
+    ['scale --settings {}', '--settings cannot be used with the scale command'],
+    ['--seed 1 --settings {} --world {}', '--world is an alias of --settings: pass only one'],
+    ['corruption twice', 'unexpected argument "twice"'],
     [
       '--seed 1 --profile wild',
-      /^there is no profile "wild"\. There are swarm, load, fleet, v3, calm, /,
+      /^unknown profile "wild"\. Choose one of: swarm, load, fleet, v3, calm, /,
     ],
-    ['--seed 1 --world {', /^--world takes JSON: /],
-    ['--seed 1 --world 5', '--world takes a JSON object'],
-    ['--seed 1 --world {"everyMs":{"flood":1}}', /^there is no fault "flood"\. There are /],
+    ['--seed 1 --settings {', /^--settings is not valid JSON: /],
+    ['--seed 1 --settings 5', '--settings must be a JSON object'],
+    ['--seed 1 --world {"everyMs":{"flood":1}}', /^unknown fault "flood"\. Choose one of: /],
     ['--sed 1', /^Unknown option '--sed'/],
   ])('"%s" is refused with a reason', (words, message) => {
     const found = parseCommand(split(words), 42);

@@ -20,9 +20,9 @@ it('a disk that forgets what it has synced is noticed at the next crash', async 
   const found = await run('--seed 5 --profile crash --shrink');
 
   expect(found.code).toBe(exitCode.violation);
-  expect(found.out).toMatch(/^seed 5 broke a rule after [\d.]+ simulated seconds\n/);
+  expect(found.out).toMatch(/^seed 5 violated an invariant after [\d.]+ simulated seconds\n/);
   expect(found.out).toContain('a member that nobody damaged starts: n');
-  expect(found.out).toContain('  again: corral-sim --seed 5 --profile crash --trace\n');
+  expect(found.out).toContain('  reproduce: corral-sim --seed 5 --profile crash --trace\n');
 
   const [, again = ''] = /^smallest: corral-sim (.*)$/m.exec(found.out) ?? [];
   const smaller = await run(again);
@@ -55,7 +55,7 @@ it('a store that lists thousands of keys in one turn is noticed', async () => {
   const { out } = await run('--seed 1 --profile load');
 
   expect(out).toMatch(
-    /turns of a member are short: n\d deals with 15000 versions in one, of 12000/,
+    /turns of a member are short: n\d processed 15000 key versions in one event-loop tick; the limit is 12000/,
   );
 });
 

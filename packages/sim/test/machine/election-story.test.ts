@@ -31,11 +31,11 @@ it('tells who stands with which end of the log, who votes for it, and who leads'
 
   await runSeed(2, { change, onStory: (line) => story.push(line.replace(/^.* s {2}/, '')) });
 
-  const end = 'log ends with entry 3 of term 1';
+  const end = 'log ends at entry 3 of term 1';
   const [, winner = ''] = /^(\w+) leads in term 2$/m.exec(story.join('\n')) ?? [];
   const others = ['a1', 'a2', 'a3'].filter((id) => id !== winner);
-  expect(story).toContain(`${winner} asks who would vote for it in term 2: its ${end}`);
-  expect(story).toContain(`${winner} stands in term 2: its ${end}`);
+  expect(story).toContain(`${winner} starts a pre-vote in term 2: its ${end}`);
+  expect(story).toContain(`${winner} campaigns in term 2: its ${end}`);
   expect(
     others.some((id) => story.includes(`${id} votes for ${winner} in term 2: its own ${end}`)),
   ).toBe(true);
@@ -44,12 +44,12 @@ it('tells who stands with which end of the log, who votes for it, and who leads'
 it.each([
   ['it is in term 6', { term: 6 }, {}],
   ['it follows a3', { leader: 'a3', inLease: true }, { lastIndex: 1 }],
-  ['it leads itself', { role: 'leader', leader: 'a1', inLease: true }, {}],
-  ['its own log ends with entry 600 of term 4', { leader: 'a3' }, { lastIndex: 599 }],
-  ['its own log ends with entry 600 of term 4', {}, { lastIndex: 900, lastTerm: 3 }],
-  ['it has voted for a3', { term: 5, vote: 'a3' }, {}],
+  ['it is the leader', { role: 'leader', leader: 'a1', inLease: true }, {}],
+  ['its own log ends at entry 600 of term 4', { leader: 'a3' }, { lastIndex: 599 }],
+  ['its own log ends at entry 600 of term 4', {}, { lastIndex: 900, lastTerm: 3 }],
+  ['it has already voted for a3', { term: 5, vote: 'a3' }, {}],
   ['it follows a3', { term: 5, leader: 'a3' }, {}],
-  ['it awaits the end of another election', {}, {}],
+  ['it is waiting for another election to finish', {}, {}],
 ] as const)('a voter refuses since %s', (why, known, asked) => {
   expect(whyNot({ ...voter, ...known }, { ...request, ...asked })).toBe(why);
 });
