@@ -11,7 +11,7 @@ if (parsed.kind === 'command') {
     out: (text) => void process.stdout.write(text),
     err: (text) => void process.stderr.write(text),
     signal: interrupted.signal,
-    code: process.env['CORRAL_JUDGED_CODE'] ?? 'not known',
+    code: process.env['CORRAL_JUDGED_CODE'] ?? 'unknown',
   });
   process.exitCode = interrupted.signal.aborted ? 130 : code;
 } else if (parsed.kind === 'list') {

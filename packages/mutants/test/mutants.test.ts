@@ -45,7 +45,7 @@ describe('the planted bugs', () => {
       expect.objectContaining({
         code: 'E_MUTANT_TEXT',
         message: expect.stringMatching(
-          /vote-before-save.*stands 0 times in packages\/raft/,
+          /vote-before-save.*occurs 0 times in packages\/raft/,
         ) as string,
       }) as Error,
     );

@@ -8,7 +8,7 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'compact-too-early',
     rule: 'S8',
-    does: 'removes log segments that the older of its two snapshots still needs',
+    does: 'deletes log segments that the older of its two snapshots still needs',
     file: 'kv-raft/src/disk/file-storage.ts',
     from: 'await wal.dropBefore(fallback.index + 1, maxWals);',
     to: 'await wal.dropBefore(newest.index + 1, maxWals);',
@@ -19,7 +19,7 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'drop-one-too-many',
     rule: 'S8',
-    does: 'removes the segment that begins before the first entry that it needs',
+    does: 'deletes the segment that starts before the first entry it needs',
     file: 'kv-raft/src/disk/wal.ts',
     from: 'findLastIndex(({ firstIndex }) => firstIndex <= index);',
     to: 'findLastIndex(({ firstIndex }) => firstIndex <= index) + 1;',
@@ -28,8 +28,8 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'snapshot-not-synced',
     rule: 'S8',
-    does: 'relies on a snapshot whose bytes were never synced',
-    seenIn: 'etcd #18055 and its like',
+    does: 'relies on a snapshot that was never synced',
+    seenIn: 'etcd #18055 and similar',
     file: 'kv-raft/src/disk/snapshots.ts',
     from: 'await file.sync().catch(spaceError);',
     to: '',
@@ -38,7 +38,7 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'snapshot-without-marker',
     rule: 'S8',
-    does: 'starts from a snapshot that never took effect',
+    does: 'starts from a snapshot that the log has no marker for',
     file: 'kv-raft/src/disk/data-dir.ts',
     from: '.filter((name) => marked.has(name))',
     to: ".filter((name) => name.endsWith('.snap'))",
@@ -49,7 +49,7 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'purge-before-marker',
     rule: 'S8',
-    does: 'removes old snapshots before the new one is known to count',
+    does: "deletes old snapshots before the new snapshot's marker is durable",
     file: 'kv-raft/src/disk/file-storage.ts',
     from:
       'await this.#options.wal.mark({ index: meta.index, term: meta.term });\n' +
@@ -66,7 +66,7 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'markers-lost-with-segment',
     rule: 'S8',
-    does: 'forgets with an old segment that a snapshot took effect',
+    does: "loses a snapshot's marker when it deletes an old segment",
     file: 'kv-raft/src/disk/wal.ts',
     from: '...this.#knownMarkers.map((one) =>',
     to: '...[].map((one) =>',
@@ -77,7 +77,7 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'lost-rename',
     rule: 'S9',
-    does: 'does not sync the folder in which it gave a snapshot its name',
+    does: 'does not sync the directory after renaming a snapshot',
     seenIn: 'most systems in ALICE',
     file: 'kv-raft/src/disk/snapshots.ts',
     from:
@@ -89,7 +89,7 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'lost-segment',
     rule: 'S9',
-    does: 'does not sync the folder in which it gave a segment its name',
+    does: 'does not sync the directory after renaming a segment',
     seenIn: 'LevelDB (ALICE)',
     file: 'kv-raft/src/disk/wal.ts',
     from: 'await fs.syncDirectory(folder);\n    const old = this.#file;',
@@ -99,7 +99,7 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'half-a-member',
     rule: 'S9',
-    does: 'gives a new data directory its name before its files are synced',
+    does: 'renames a new data directory into place before its files are synced',
     file: 'kv-raft/src/disk/data-dir.ts',
     from:
       'await file.sync();\n  await file.close();\n' +
@@ -114,7 +114,7 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'later-state-in-snapshot',
     rule: 'S11',
-    does: 'writes a later state into a snapshot than that of its index',
+    does: "writes state into a snapshot that is newer than the snapshot's index",
     file: 'kv-raft/src/member/snapshotter.ts',
     from: 'const source = applier.beginSnapshot();',
     to: 'let source = { next: () => undefined, cancel: () => undefined };',
@@ -132,7 +132,7 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'two-in-one-folder',
     rule: 'S15',
-    does: 'takes the lock of a data directory from a process that lives',
+    does: 'takes the data directory lock from a running process',
     file: 'kv-raft/src/disk/dir-lock.ts',
     from: 'if (holder !== undefined && isAlive(holder)) throw locked(folder, holder);',
     to: '',
@@ -143,7 +143,7 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'two-containers',
     rule: 'S15',
-    does: 'takes a data directory from a process that it cannot see',
+    does: 'takes the data directory from a running process that it cannot see',
     file: 'kv-raft/src/disk/claim.ts',
     from: 'if (await showsLife(holder, options)) {',
     to: 'if (options.pid === 0) {',
@@ -154,7 +154,7 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'reused-pid',
     rule: 'S15',
-    does: 'takes another process with the number of the dead holder for the holder',
+    does: "mistakes a process that reuses a dead lock holder's PID for the holder",
     file: 'kv-raft/src/disk/dir-lock.ts',
     from: 'return startTime !== undefined && startTime === holder.startTime;',
     to: 'return startTime !== undefined;',
@@ -165,7 +165,7 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'term-goes-back',
     rule: 'S16',
-    does: 'starts with a log in which the term goes backwards',
+    does: 'accepts a log in which the term decreases',
     file: 'kv-raft/src/disk/replay.ts',
     from: "if (hardState.term < state.hardState.term) throw new Error('the term goes backwards');",
     to: '',
@@ -176,7 +176,7 @@ export const dataFolder: readonly Mutant[] = [
   {
     name: 'newer-format',
     rule: 'S16',
-    does: 'reads a log of a format that it does not know',
+    does: 'reads a log in an unknown format',
     file: 'kv-raft/src/disk/segment.ts',
     from: 'if (format > entryLevel.learners) {',
     to: 'if (format < 0) {',

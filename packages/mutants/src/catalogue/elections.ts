@@ -5,7 +5,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'vote-before-save',
     rule: 'R1',
-    does: 'answers a vote request before the vote is saved',
+    does: 'responds to a vote request before the vote is persisted',
     seenIn: 'Redis-Raft',
     file: 'raft/src/election.ts',
     from: 'else core.sendAfterSave(reply);',
@@ -15,7 +15,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'campaign-before-save',
     rule: 'R1',
-    does: 'asks for votes before its own is saved',
+    does: 'requests votes before its own vote is persisted',
     file: 'raft/src/election.ts',
     from: 'else core.sendAfterSave(request);',
     to: 'else core.send(request);',
@@ -24,7 +24,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'vote-in-memory',
     rule: 'R1',
-    does: 'has forgotten its vote after a restart',
+    does: 'forgets its vote on restart',
     seenIn: 'Redis-Raft',
     file: 'raft/src/core.ts',
     from: 'this.vote = hardState.vote;',
@@ -35,7 +35,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'vote-for-all',
     rule: 'R1',
-    does: 'votes for everybody whose log is good enough',
+    does: 'votes for every candidate with an up-to-date log',
     file: 'raft/src/election.ts',
     from: 'const granted = free && core.log',
     to: 'const granted = core.log',
@@ -44,7 +44,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'half-is-majority',
     rule: 'R1',
-    does: 'takes half of the voters for a majority',
+    does: 'treats half of the voters as a majority',
     file: 'raft/src/quorum.ts',
     from: 'return Math.floor(size / 2) + 1;',
     to: 'return Math.ceil(size / 2);',
@@ -54,7 +54,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'vote-without-log',
     rule: 'R2',
-    does: 'votes without looking at the log',
+    does: 'votes without comparing logs',
     file: 'raft/src/election.ts',
     from: 'free && core.log.isUpToDate(message.lastIndex, message.lastTerm)',
     to: 'free',
@@ -63,7 +63,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'length-before-term',
     rule: 'R2',
-    does: 'takes the longer log for the newer one, whatever the terms',
+    does: 'treats the longer log as more up to date, regardless of terms',
     file: 'raft/src/log.ts',
     from: 'return term > this.lastTerm || (term === this.lastTerm && index >= this.lastIndex);',
     to: 'return index > this.lastIndex || (index === this.lastIndex && term >= this.lastTerm);',
@@ -74,7 +74,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'compare-stable-log',
     rule: 'R2',
-    does: 'compares a candidate with what is saved of its log, not with all of it',
+    does: "compares a candidate's log with only the persisted part of its own",
     file: 'raft/src/log.ts',
     from: '(term === this.lastTerm && index >= this.lastIndex)',
     to: '(term === this.lastTerm && index >= this.#stableIndex)',
@@ -85,7 +85,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'vote-over-terms',
     rule: 'R9',
-    does: 'keeps its vote from one term to the next',
+    does: 'keeps its vote when the term changes',
     file: 'raft/src/core.ts',
     from: 'this.vote = undefined;\n    }\n    this.role',
     to: '}\n    this.role',
@@ -94,7 +94,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'ignore-old-leader',
     rule: 'R9',
-    does: 'never answers a leader of an older term, which so never learns of the newer one',
+    does: 'ignores a stale leader, which then never learns of the newer term',
     seenIn: 'etcd (stuck candidates)',
     file: 'raft/src/node.ts',
     from: "if (message.kind === 'heartbeatReply' || message.kind === 'timeoutNow') return;",
@@ -104,7 +104,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'pre-vote-raises-term',
     rule: 'R10',
-    does: 'begins a new term without having asked whether it could win',
+    does: 'starts a new term without a pre-vote',
     seenIn: 'etcd 2.x',
     file: 'raft/src/election.ts',
     from: 'if (core.config.preVote && !transfer) {',
@@ -114,7 +114,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'no-lease',
     rule: 'R11',
-    does: 'votes against a leader that it hears',
+    does: 'votes for a candidate while it still hears from the leader',
     seenIn: 'etcd #3677',
     file: 'raft/src/core.ts',
     from: 'return this.leader !== undefined && this.electionElapsed < this.config.electionTicks;',
@@ -126,7 +126,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'no-check-quorum',
     rule: 'R11',
-    does: 'goes on leading when it hears no majority',
+    does: 'stays leader when it no longer hears from a majority',
     file: 'raft/src/leader.ts',
     from: 'if (config.checkQuorum && !quorumIsActive(core)) {',
     to: 'if (config.checkQuorum && core.voters.size === 0) {',
@@ -135,7 +135,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'deaf-leader',
     rule: 'R12',
-    does: 'takes whom it sends to for somebody it hears, and so leads over a link that works one way',
+    does: 'counts sending to a peer as hearing from it, and so stays leader over one-way links',
     seenIn: 'etcd (Cloudflare 2020)',
     file: 'raft/src/leader.ts',
     from: 'const commit = Math.min(core.commit, progress.match);\n  progress.commitSent',
@@ -147,7 +147,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'equal-timeouts',
     rule: 'R13',
-    does: 'waits equally long before each election',
+    does: 'does not randomize its election timeout',
     file: 'raft/src/core.ts',
     from: 'electionTicks + Math.floor(random.next() * electionTicks)',
     to: 'electionTicks + Math.floor(random.next())',
@@ -158,7 +158,7 @@ export const elections: readonly Mutant[] = [
   {
     name: 'no-voter-no-vote',
     rule: 'R16',
-    does: 'refuses its vote while it does not know of its own membership',
+    does: 'refuses to vote until it knows that it is a member',
     seenIn: 'etcd #10998',
     file: 'raft/src/election.ts',
     from: 'const granted = free && core.log',

@@ -7,7 +7,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'no-chain',
     rule: 'S1',
-    does: 'reads a record that does not continue the one before it',
+    does: 'accepts a record that does not continue the checksum chain',
     file: 'kv-raft/src/disk/replay.ts',
     from: 'record?.sequence !== state.sequence || record.previousCrc !== state.crc',
     to: 'record === undefined',
@@ -18,7 +18,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'no-checksum',
     rule: 'S1',
-    does: 'does not look at checksums',
+    does: 'does not verify checksums',
     file: 'kv-raft/src/disk/record.ts',
     from: 'if (crc !== bytes.readUInt32BE(end)) return undefined;',
     to: '',
@@ -29,7 +29,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'foreign-segment',
     rule: 'S2',
-    does: 'reads a segment that another member wrote',
+    does: 'accepts a segment that another member wrote',
     file: 'kv-raft/src/disk/replay.ts',
     from: 'if (found.clusterId === before.clusterId && found.memberId === before.memberId) return;',
     to: 'if (before !== undefined) return;',
@@ -40,7 +40,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'unknown-type',
     rule: 'S3',
-    does: 'passes over records of a type that it does not know',
+    does: 'skips records of an unknown type',
     file: 'kv-raft/src/disk/replay.ts',
     from: 'if (record.type !== recordType.batch) {',
     to: 'if (record.type !== recordType.batch) return;\n  if (record.type === 0) {',
@@ -51,7 +51,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'small-segment',
     rule: 'S4',
-    does: 'leaves what a segment held before behind its new records',
+    does: 'leaves stale bytes after the last record of a new segment',
     file: 'kv-raft/src/disk/segment.ts',
     from: 'created.writeAt(Buffer.alloc(bytes), 0)',
     to: 'created.writeAt(Buffer.alloc(bytes, 1), 0)',
@@ -62,7 +62,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'shared-sector',
     rule: 'S5',
-    does: 'clears the sector that a new record shares with saved ones before it writes both',
+    does: 'zeroes a sector that contains persisted records before appending to it',
     file: 'kv-raft/src/disk/wal.ts',
     from: 'await this.#space.need(patience, () => this.#file.writeAt(bytes, this.#offset));',
     to:
@@ -75,7 +75,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'cut-at-damage',
     rule: 'S6',
-    does: 'cuts its log at the first bad record, though good ones follow',
+    does: 'truncates its log at the first bad record, although valid records follow',
     seenIn: 'ZooKeeper, LogCabin',
     file: 'kv-raft/src/disk/replay.ts',
     from: 'if (later !== undefined) throw',
@@ -87,8 +87,8 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'torn-is-damage',
     rule: 'S6',
-    does: 'does not start after a crash in the middle of a write',
-    seenIn: 'etcd #6378 and its like',
+    does: 'fails to start after a crash in the middle of a write',
+    seenIn: 'etcd #6378 and similar',
     file: 'kv-raft/src/disk/replay.ts',
     from: 'return { path, offset, bytes: used - offset };',
     to: "throw damage(path, offset, state, 'the record there is damaged');",
@@ -99,7 +99,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'torn-tail-stays',
     rule: 'S6',
-    does: 'writes on over what a crash left, without clearing it',
+    does: 'appends over a torn write without clearing it first',
     file: 'kv-raft/src/disk/data-dir.ts',
     from: 'if (replay.torn !== undefined) await clearTornTail(fs, replay.torn, logger);',
     to: '',
@@ -110,7 +110,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'missing-segment',
     rule: 'S7',
-    does: 'starts without a segment from the middle of its log',
+    does: 'starts although a segment in the middle of its log is missing',
     file: 'kv-raft/src/disk/replay.ts',
     from: 'if (before === undefined || segment.number === before.number + 1) continue;',
     to: 'if (before === undefined || segment.number > before.number) continue;',
@@ -128,7 +128,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'no-own-disk',
     rule: 'S10',
-    does: 'counts its own entries as a leader before they are durable',
+    does: 'as leader, counts its own entries toward the quorum before they are durable',
     file: 'raft/src/leader.ts',
     from: 'matches.push(core.log.stableIndex)',
     to: 'matches.push(core.log.lastIndex)',
@@ -137,7 +137,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'acknowledge-before-save',
     rule: 'S10',
-    does: 'acknowledges entries of the leader before they are saved',
+    does: 'acknowledges entries before they are persisted',
     file: 'raft/src/follower.ts',
     from: "core.sendAfterSave({ kind: 'appendReply'",
     to: "core.send({ kind: 'appendReply'",
@@ -146,7 +146,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'host-speaks-first',
     rule: 'S10',
-    does: 'sends what must wait for the disk together with what need not',
+    does: 'immediately sends messages that must wait for the disk sync',
     file: 'kv-raft/src/member/raft-host.ts',
     from: 'this.#send(ready.messages);',
     to: 'this.#send([...ready.messages, ...ready.messagesAfterSave]);',
@@ -155,7 +155,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'sync-again',
     rule: 'S12',
-    does: 'syncs again after a failed write, and believes it',
+    does: 'retries a failed sync and trusts the result',
     seenIn: 'PostgreSQL (fsyncgate)',
     file: 'kv-raft/src/disk/wal.ts',
     from: 'await this.#space.need(patience, () => this.#file.writeAt(bytes, this.#offset));',
@@ -167,7 +167,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'die-of-full-disk',
     rule: 'S13',
-    does: 'ends at once when there is no space for a snapshot',
+    does: 'exits when there is no space for a snapshot',
     file: 'kv-raft/src/member/snapshotter.ts',
     from: 'if (!(error instanceof NoSpaceError)) {',
     to: 'if (error !== undefined) {',
@@ -176,7 +176,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'lost-write',
     rule: 'S14',
-    does: 'takes an old record in the place of one that the disk lost for the next one',
+    does: 'accepts a stale record where the disk lost a write',
     file: 'kv-raft/src/disk/replay.ts',
     from: 'if (readRecord(bytes, offset) !== undefined) {',
     to: 'if (readRecord(bytes, offset)?.type === 0) {',
@@ -187,7 +187,7 @@ export const logFiles: readonly Mutant[] = [
   {
     name: 'lost-disk',
     rule: 'S14',
-    does: 'goes on under its old name when its disk has been emptied',
+    does: 'rejoins under its old identity after its disk was wiped',
     file: 'kv-raft/src/member/etcd-server.ts',
     from: 'if (this.#core.lastTerm <= firstTerm) this.onFatal(bootstrappedBefore(this.memberId));',
     to: '',

@@ -5,7 +5,7 @@ export const membership: readonly Mutant[] = [
   {
     name: 'two-changes',
     rule: 'R14',
-    does: 'proposes a membership change while one is on its way',
+    does: 'proposes a membership change while another is pending',
     file: 'raft/src/leader.ts',
     from: "if (core.pendingChange !== undefined) return refuse(core, 'change-pending');",
     to: '',
@@ -14,8 +14,8 @@ export const membership: readonly Mutant[] = [
   {
     name: 'change-before-own-entry',
     rule: 'R14',
-    does: 'proposes a membership change before an entry of its term is committed',
-    seenIn: "Raft's first publication",
+    does: 'proposes a membership change before committing an entry in its term',
+    seenIn: "Raft as first published",
     file: 'raft/src/leader.ts',
     from: "if (core.log.term(core.commit) !== core.term) return refuse(core, 'no-entry-in-term');",
     to: '',
@@ -26,7 +26,7 @@ export const membership: readonly Mutant[] = [
   {
     name: 'old-commit-index',
     rule: 'R15',
-    does: 'falls back to older voters when it restarts',
+    does: 'reverts to an older set of voters on restart',
     file: 'raft/src/node.ts',
     from: 'const { term, vote, commit } = this.#core;\n    this.#hard = { term, vote, commit };',
     to:
@@ -40,8 +40,8 @@ export const membership: readonly Mutant[] = [
   {
     name: 'change-not-saved',
     rule: 'R15',
-    does: 'acts on a membership change that a restart may make it forget',
-    seenIn: 'etcd #7625 and its like',
+    does: 'applies a membership change that it could forget on restart',
+    seenIn: 'etcd #7625 and similar',
     file: 'raft/src/node.ts',
     from: 'return Math.min(commit, log.stableIndex, (unsavedChanges[0] ?? Infinity) - 1);',
     to: 'return Math.min(commit, log.stableIndex, (unsavedChanges[-1] ?? Infinity) - 1);',
@@ -52,7 +52,7 @@ export const membership: readonly Mutant[] = [
   {
     name: 'behind-own-removal',
     rule: 'R17',
-    does: 'takes proposals behind its own removal',
+    does: 'accepts proposals after the entry that removes it',
     file: 'raft/src/leader.ts',
     from: 'return removalPending(core) === core.id;',
     to: 'return false;',
@@ -63,7 +63,7 @@ export const membership: readonly Mutant[] = [
   {
     name: 'no-farewell',
     rule: 'R17',
-    does: 'never tells a removed member of its removal',
+    does: 'never notifies a removed member of its removal',
     file: 'raft/src/core.ts',
     from: 'this.farewells.set(node, index);',
     to: '',
@@ -74,7 +74,7 @@ export const membership: readonly Mutant[] = [
   {
     name: 'unsafe-removal',
     rule: 'R18',
-    does: 'removes a member though those who are left are no quorum',
+    does: 'removes a member although the remaining members have no quorum',
     file: 'kv-raft/src/member/change-rules.ts',
     from: 'if (left >= quorum) return undefined;',
     to: 'if (left >= 0) return undefined;',
@@ -85,7 +85,7 @@ export const membership: readonly Mutant[] = [
   {
     name: 'unsafe-addition',
     rule: 'R18',
-    does: 'adds a member to a cluster that has no quorum without it',
+    does: 'adds a member although the cluster then has no quorum without it',
     seenIn: 'etcd without strict-reconfig-check',
     file: 'kv-raft/src/member/change-rules.ts',
     from: 'if (started.length >= quorum) return undefined;',
@@ -97,7 +97,7 @@ export const membership: readonly Mutant[] = [
   {
     name: 'learner-votes',
     rule: 'R31',
-    does: 'takes a learner for a voter from the start',
+    does: 'treats a new learner as a voter',
     file: 'raft/src/core.ts',
     from: "(kind === 'add' ? this.voters : this.learners).add(node);",
     to: 'this.voters.add(node);',
@@ -107,7 +107,7 @@ export const membership: readonly Mutant[] = [
   {
     name: 'learner-commits',
     rule: 'R31',
-    does: 'counts what a learner holds when it looks for a majority',
+    does: 'counts learners toward the commit quorum',
     file: 'raft/src/leader.ts',
     from: 'for (const voter of core.voters) {\n    if (voter === core.id)',
     to: 'for (const voter of [...core.voters, ...core.learners]) {\n    if (voter === core.id)',
@@ -118,7 +118,7 @@ export const membership: readonly Mutant[] = [
   {
     name: 'learner-campaigns',
     rule: 'R31',
-    does: 'asks for votes as a learner',
+    does: 'campaigns as a learner',
     file: 'raft/src/election.ts',
     from: 'if (!core.isVoter || core.role ===',
     to: 'if ((!core.isVoter && !core.learners.has(core.id)) || core.role ===',

@@ -5,7 +5,7 @@ export const reads: readonly Mutant[] = [
   {
     name: 'read-before-own-entry',
     rule: 'R19',
-    does: 'answers reads as a new leader from a commit index that may be an old one',
+    does: 'as new leader, serves reads from a commit index that may be stale',
     seenIn: 'etcd #7331',
     file: 'raft/src/leader.ts',
     from: 'if (core.log.term(core.commit) !== core.term) core.reads.addEarly(id);',
@@ -16,7 +16,7 @@ export const reads: readonly Mutant[] = [
   {
     name: 'any-reply-confirms',
     rule: 'R20',
-    does: 'lets any answer to a heartbeat confirm any round of reads',
+    does: 'lets any heartbeat response confirm any round of reads',
     seenIn: 'etcd #20418',
     file: 'raft/src/read-index.ts',
     from: 'if (open.number > round) break;',
@@ -28,7 +28,7 @@ export const reads: readonly Mutant[] = [
   {
     name: 'ask-nobody',
     rule: 'R20',
-    does: 'answers reads as a leader without asking whether it still leads',
+    does: 'serves reads without confirming that it is still the leader',
     seenIn: 'etcd 0.4',
     file: 'raft/src/leader.ts',
     from: 'if (isAlone(core)) core.confirmedReads',
@@ -38,7 +38,7 @@ export const reads: readonly Mutant[] = [
   {
     name: 'asker-is-enough',
     rule: 'R20',
-    does: 'answers the read of another member without asking, though the two are no majority',
+    does: "confirms a follower's read without a heartbeat round, although the two are not a majority",
     file: 'raft/src/leader.ts',
     from: 'return isMajority(core, new Set([core.id, asker]));',
     to: 'return core.voters.size > 0;',
@@ -49,7 +49,7 @@ export const reads: readonly Mutant[] = [
   {
     name: 'forgotten-round',
     rule: 'R20',
-    does: 'forgets reads that are out when the last other voter goes',
+    does: 'forgets in-flight reads when the last other voter is removed',
     file: 'raft/src/read-index.ts',
     from: '[...this.#rounds, { ids: this.#waiting, index: commit }]',
     to: '[{ ids: this.#waiting, index: commit }]',
@@ -59,7 +59,7 @@ export const reads: readonly Mutant[] = [
   {
     name: 'read-before-apply',
     rule: 'R20',
-    does: 'answers a confirmed read before it has applied what the read must see',
+    does: 'serves a confirmed read before it has applied up to the read index',
     file: 'kv-raft/src/member/read-barrier.ts',
     from: 'if (index > applied) return true;',
     to: 'if (index > applied + 1) return true;',
@@ -68,7 +68,7 @@ export const reads: readonly Mutant[] = [
   {
     name: 'join-open-round',
     rule: 'R20',
-    does: 'lets a read join a round that was asked before it',
+    does: 'adds a read to a confirmation round that started before the read arrived',
     file: 'kv-raft/src/member/read-barrier.ts',
     from: 'this.#waiting.push({ resolve, startedAt: this.#options.clock.now() });',
     to:
@@ -79,7 +79,7 @@ export const reads: readonly Mutant[] = [
   {
     name: 'own-commit-index',
     rule: 'R20',
-    does: 'answers reads as a follower from its own commit index, not the leader’s',
+    does: "as follower, serves reads from its own commit index instead of the leader's",
     file: 'kv-raft/src/member/leader-reads.ts',
     from: 'else reads.confirm(round, index);',
     to: 'else reads.confirm(round, this.#options.core.commit);',
@@ -90,7 +90,7 @@ export const reads: readonly Mutant[] = [
   {
     name: 'reused-rounds',
     rule: 'R20',
-    does: 'counts its rounds of reads from the same number after each start',
+    does: 'reuses read round numbers after a restart',
     seenIn: 'etcd #20418',
     file: 'kv-raft/src/member/etcd-server.ts',
     from: 'let round = session;',
@@ -102,7 +102,7 @@ export const reads: readonly Mutant[] = [
   {
     name: 'lease-by-clock',
     rule: 'R21',
-    does: 'answers reads without asking as long as it thinks that nobody else can lead yet',
+    does: 'serves reads without confirmation while its clock says that it must still be the leader',
     seenIn: 'lock services with leases',
     file: 'raft/src/leader.ts',
     from: 'if (isAlone(core)) core.confirmedReads',
@@ -114,7 +114,7 @@ export const reads: readonly Mutant[] = [
   {
     name: 'timer-before-input',
     rule: 'R22',
-    does: 'acts on an overdue timer before it reads what waits in its sockets',
+    does: 'runs an overdue timer before it reads pending socket input',
     file: 'kv-raft/src/member/raft-host.ts',
     from: 'clock.every(tickMs, () => defer(() => this.#onTick()));',
     to: 'clock.every(tickMs, () => this.#onTick());',

@@ -12,7 +12,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'leader-cuts-log',
     rule: 'R3',
-    does: 'drops what is not known to be committed when it begins to lead',
+    does: 'on becoming leader, drops entries that are not known to be committed',
     file: 'raft/src/core.ts',
     from: "this.append('empty', noData, undefined);",
     to:
@@ -23,7 +23,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'cut-after-append',
     rule: 'R4',
-    does: 'cuts its log after every append, not only at a conflict',
+    does: 'truncates its log after every append, not only on a conflict',
     file: 'raft/src/follower.ts',
     from: 'const lastVerified = prevIndex + entries.length;',
     to:
@@ -35,7 +35,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'no-previous-entry',
     rule: 'R4',
-    does: 'takes appends without comparing the entry before',
+    does: 'accepts appends without checking the previous entry',
     file: 'raft/src/follower.ts',
     from: 'if (core.log.term(prevIndex) !== prevTerm) {',
     to: 'if (prevIndex > core.log.lastIndex) {',
@@ -45,7 +45,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'acknowledge-all',
     rule: 'R4',
-    does: 'acknowledges its whole log instead of what the message verified',
+    does: 'acknowledges its whole log instead of the part that the message verified',
     file: 'raft/src/follower.ts',
     from: '{ accepted: true, index: lastVerified, hintIndex',
     to: '{ accepted: true, index: core.log.lastIndex, hintIndex',
@@ -58,7 +58,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'acknowledge-leftovers',
     rule: 'R4',
-    does: 'answers an old append with the end of its log instead of its commit index',
+    does: 'responds to a stale append with its last index instead of its commit index',
     file: 'raft/src/follower.ts',
     from: '{ accepted: true, index: core.commit, hintIndex: 0, hintTerm: 0 });\n    return;',
     to: '{ accepted: true, index: core.log.lastIndex, hintIndex: 0, hintTerm: 0 });\n    return;',
@@ -70,7 +70,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'count-old-terms',
     rule: 'R5',
-    does: 'commits entries of older terms by counting (figure 8)',
+    does: 'commits entries of older terms by counting replicas (figure 8 of the Raft paper)',
     file: 'raft/src/leader.ts',
     from: 'if (index <= core.commit || core.log.term(index) !== core.term) return;',
     to: 'if (index <= core.commit) return;',
@@ -81,7 +81,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'commit-unverified',
     rule: 'R6',
-    does: 'commits up to its own last entry instead of the last verified one',
+    does: 'commits up to its last entry instead of the last verified entry',
     file: 'raft/src/follower.ts',
     from: 'core.advanceCommit(Math.min(commit, lastVerified));',
     to: 'core.advanceCommit(Math.min(commit, core.log.lastIndex));',
@@ -93,7 +93,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'raw-commit-index',
     rule: 'R7',
-    does: 'tells a follower the commit index as it is, not capped by what that one holds',
+    does: "sends a follower the commit index without capping it at the follower's match index",
     seenIn: 'etcd ("tocommit out of range")',
     file: 'raft/src/leader.ts',
     from: 'const commit = Math.min(core.commit, progress.match);\n  progress.commitSent',
@@ -103,7 +103,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'apply-unsaved',
     rule: 'R8',
-    does: 'applies entries, and answers for them, before its own disk has them',
+    does: 'applies and acknowledges entries before they are on its own disk',
     seenIn: 'etcd #14370',
     file: 'raft/src/node.ts',
     from: 'return Math.min(commit, log.stableIndex, (',
@@ -113,7 +113,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'lost-probe',
     rule: 'R23',
-    does: 'never probes again after a lost probe',
+    does: 'never retries a lost probe',
     seenIn: 'etcd-io/raft #31',
     file: 'raft/src/progress.ts',
     from: 'this.recentlyActive = true;\n    this.#probeSent = false;',
@@ -124,7 +124,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'full-window',
     rule: 'R23',
-    does: 'waits for ever when the answers to a full window got lost',
+    does: 'waits forever if all responses to a full in-flight window are lost',
     file: 'raft/src/progress.ts',
     from: 'if (this.paused) this.#forgetOldest();',
     to: '',
@@ -134,7 +134,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'stuck-snapshot',
     rule: 'R23',
-    does: 'waits for ever for a snapshot that never arrived',
+    does: 'waits forever for a snapshot that was never delivered',
     file: 'raft/src/progress.ts',
     from: "if (this.state !== 'snapshot') return;\n    this.#become",
     to: "if (this.state !== 'snapshot' || !arrived) return;\n    this.#become",
@@ -145,7 +145,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'old-snapshot',
     rule: 'R24',
-    does: 'goes back to a snapshot that is older than what it has',
+    does: 'installs a snapshot that is older than its current state',
     file: 'raft/src/follower.ts',
     from: 'if (meta.index <= core.commit) {',
     to: 'if (meta.index === 0) {',
@@ -156,7 +156,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'snapshot-cuts-log',
     rule: 'R24',
-    does: 'drops the entries behind a snapshot that its log goes beyond',
+    does: 'drops its entries after a snapshot, although its log matches the snapshot',
     file: 'raft/src/follower.ts',
     from: 'if (core.log.term(meta.index) === meta.term) {',
     to: 'if (meta.index === 0) {',
@@ -167,7 +167,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'repeat-behind-snapshot',
     rule: 'R24',
-    does: 'applies entries that a snapshot covers which came while they waited',
+    does: 'applies queued entries that a newly installed snapshot already covers',
     file: 'kv-raft/src/member/raft-host.ts',
     from: 'of committed.filter(({ index }) => index > known)) {',
     to: 'of committed) {',
@@ -178,7 +178,7 @@ export const replication: readonly Mutant[] = [
   {
     name: 'late-save',
     rule: 'R25',
-    does: 'takes the end of an old save for that of the entries that replaced it',
+    does: 'treats a completed write of replaced entries as persisting their replacements',
     seenIn: 'the ABA race of etcd-io/raft',
     file: 'raft/src/node.ts',
     from: 'unsaved.index = Math.min(unsaved.index, first - 1);',

@@ -5,7 +5,7 @@ export const requests: readonly Mutant[] = [
   {
     name: 'apply-twice',
     rule: 'R26',
-    does: 'applies a request again that was handed to the leader twice',
+    does: 'applies a request twice if it was forwarded to the leader twice',
     seenIn: 'TiDB #47060',
     file: 'kv-raft/src/member/applier.ts',
     from: 'if (!this.#sessions.admit(id, entry.index)) {',
@@ -15,7 +15,7 @@ export const requests: readonly Mutant[] = [
   {
     name: 'sessions-not-in-snapshot',
     rule: 'R26',
-    does: 'has forgotten which requests it has seen after it restored a snapshot',
+    does: 'forgets which requests it has applied when it restores a snapshot',
     file: 'kv-raft/src/member/applier.ts',
     from: 'this.#sessions.restore(sessions);',
     to: '',
@@ -24,7 +24,7 @@ export const requests: readonly Mutant[] = [
   {
     name: 'refused-yet-applied',
     rule: 'R26',
-    does: 'calls a request refused of which an earlier copy may yet be applied',
+    does: 'reports a request as rejected although an earlier copy may still be applied',
     file: 'kv-raft/src/member/proposals.ts',
     from: 'if (this.#pending.get(sequence)?.attempts === 1) {',
     to: 'if (this.#pending.has(sequence)) {',
@@ -35,7 +35,7 @@ export const requests: readonly Mutant[] = [
   {
     name: 'removed-is-refusal',
     rule: 'R26',
-    does: 'says as a removed member that nothing was taken of what a snapshot covered',
+    does: 'once removed, reports a request as not applied although a snapshot may include it',
     file: 'kv-raft/src/member/proposals.ts',
     from: 'if (pending.attempts > 0) pending.covered = true;',
     to: '',
@@ -46,8 +46,8 @@ export const requests: readonly Mutant[] = [
   {
     name: 'timeout-is-refusal',
     rule: 'R26',
-    does: 'says that nothing was taken of a request whose leader is gone',
-    seenIn: 'many clients, which then ask again',
+    does: 'reports a request as not applied when it loses the leader it sent it to',
+    seenIn: 'many clients, which then retry',
     file: 'kv-raft/src/member/failover.ts',
     from: "return sentAt !== undefined ? 'E_RAFT_TIMEOUT_CONNECTION_LOST' : 'E_RAFT_NO_LEADER';",
     to: "return 'E_RAFT_NO_LEADER';",
@@ -58,7 +58,7 @@ export const requests: readonly Mutant[] = [
   {
     name: 'unbounded-proposals',
     rule: 'R27',
-    does: 'takes proposals without end while there is no majority',
+    does: 'accepts unlimited proposals while there is no quorum',
     file: 'raft/src/leader.ts',
     from: 'core.uncommittedBytes + bytes > maxUncommittedBytes',
     to: 'core.uncommittedBytes + bytes > Infinity',
@@ -69,8 +69,8 @@ export const requests: readonly Mutant[] = [
   {
     name: 'watch-misses-snapshot',
     rule: 'R28',
-    does: 'tells watchers nothing of what a snapshot of the leader brought',
-    seenIn: 'etcd #15271 and its like',
+    does: 'does not send watchers the changes in a snapshot from the leader',
+    seenIn: 'etcd #15271 and similar',
     file: 'store/src/store.ts',
     from: 'for (const watcher of this.#hub.all()) this.#catchUp(watcher, seenIndex);',
     to: '',
@@ -79,7 +79,7 @@ export const requests: readonly Mutant[] = [
   {
     name: 'watch-twice',
     rule: 'R28',
-    does: 'tells watchers the last event again after a snapshot of the leader',
+    does: 'resends the last event to watchers after a snapshot from the leader',
     file: 'store/src/store.ts',
     from: 'Math.max(watcher.sinceIndex, seenIndex + 1)',
     to: 'Math.max(watcher.sinceIndex, seenIndex)',
@@ -88,7 +88,7 @@ export const requests: readonly Mutant[] = [
   {
     name: 'watch-misses-first',
     rule: 'R28',
-    does: 'begins a watch from the past one event too late',
+    does: 'skips the first event of a watch that starts at a past index',
     seenIn: 'etcd (index 0 in Jepsen)',
     file: 'store/src/store.ts',
     from: 'this.#replay(watcher, sinceIndex);',
@@ -98,7 +98,7 @@ export const requests: readonly Mutant[] = [
   {
     name: 'watch-past-the-edge',
     rule: 'R28',
-    does: 'begins a watch from an index that it has forgotten with what it still knows',
+    does: 'serves a watch from the remaining history although its start index was dropped',
     file: 'store/src/store.ts',
     from: 'if (sinceIndex < this.#history.oldestIndex) {',
     to: 'if (sinceIndex < 0) {',
@@ -109,7 +109,7 @@ export const requests: readonly Mutant[] = [
   {
     name: 'local-expiry',
     rule: 'R29',
-    does: 'lets keys expire by its own clock',
+    does: 'expires keys by its local clock',
     file: 'kv-raft/src/member/housekeeping.ts',
     from: "if (role === 'leader') this.#expireKeys();",
     to: 'this.#options.applier.store.expire(this.#member.clock.wallTime());',
@@ -118,7 +118,7 @@ export const requests: readonly Mutant[] = [
   {
     name: 'no-expiry',
     rule: 'R29',
-    does: 'never lets go of keys whose time is over',
+    does: 'never expires keys',
     file: 'kv-raft/src/member/housekeeping.ts',
     from: "if (role === 'leader') this.#expireKeys();",
     to: '',
@@ -127,7 +127,7 @@ export const requests: readonly Mutant[] = [
   {
     name: 'expiry-order',
     rule: 'R29',
-    does: 'lets keys of one expiration expire in the order in which it came to know them',
+    does: 'expires keys that have the same expiration time in the order in which it learned of them',
     file: 'store/src/ttl-heap.ts',
     from: 'return byIndex !== 0 ? byIndex < 0 : depthOf',
     to: 'return byIndex !== 0 ? false : depthOf',
@@ -138,7 +138,7 @@ export const requests: readonly Mutant[] = [
   {
     name: 'old-users-after-snapshot',
     rule: 'R30',
-    does: 'judges by the users and roles of before a snapshot',
+    does: 'keeps authorizing with the users and roles from before a snapshot',
     seenIn: 'etcd #11651',
     file: 'kv-raft/src/member/v2-machine.ts',
     from: 'this.members.reload();\n    this.auth.reload();',
@@ -150,7 +150,7 @@ export const requests: readonly Mutant[] = [
   {
     name: 'old-users',
     rule: 'R30',
-    does: 'goes on with the users and roles that it knew when it started',
+    does: 'keeps authorizing with the users and roles that it loaded at startup',
     seenIn: 'etcd #14571',
     file: 'kv-raft/src/member/v2-machine.ts',
     from: 'this.auth.reload();\n    }',

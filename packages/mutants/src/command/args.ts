@@ -18,20 +18,31 @@ export type Parsed =
   | { readonly kind: 'list'; readonly chosen: readonly Mutant[] }
   | { readonly kind: 'mistake'; readonly message: string };
 
-export const usage = `corral-mutants: plants bugs in the servers, one at a time, and shows each being caught
+export const usage = `corral-mutants: introduce known bugs (mutants) into Corral's etcd, and check that the tests catch them
 
-  corral-mutants                   all of them
-  corral-mutants NAME...           those of these names or rules: vote-before-save R20 S9
+Usage:
+  corral-mutants           Run all mutants
+  corral-mutants NAME...   Run the mutants with these names or rules, such as vote-before-save R20 S9
 
-  --list             names them, their rules, and what each does; plants nothing
-  --jobs J           how many at once (default: 1)
-  --budget S         seconds of CPU time for each (default: 600)
-  --update           writes what was caught into the table of packages/mutants/README.md
-  -o json            the result as JSON on stdout
-  -h, --help
+Options:
+  --list       List each mutant's rule, name and bug without running it
+  --jobs J     Number of mutants to run in parallel (default: 1)
+  --budget S   CPU time limit for each mutant, in seconds (default: 600)
+  --update     Write the results to the table in packages/mutants/README.md
+  -o json      Print the results to stdout as JSON
+  -h, --help   Show this help
 
-Exit codes: 0 all caught, 1 some were not, 2 bad arguments, 8 a bug cannot be planted any more,
-9 the servers as they are break a rule, too.
+Outcomes:
+  caught       The expected invariant or test failed
+  otherwise    Something else failed
+  survived     Nothing failed
+
+Exit codes:
+  0   All mutants were caught
+  1   Some mutants were not caught
+  2   Invalid arguments
+  8   A mutant no longer matches the source code
+  9   The unmodified code fails too
 `;
 
 export function parseCommand(words: readonly string[], mutants: readonly Mutant[]): Parsed {
@@ -59,7 +70,7 @@ function parse(words: readonly string[], mutants: readonly Mutant[]): Parsed {
   if (values.list) return { kind: 'list', chosen: choose(positionals, mutants) };
   const { output, update } = values;
   if (output !== 'text' && output !== 'json') {
-    throw new Error(`there is no output "${output}". There are text, json`);
+    throw new Error(`unknown output "${output}". Choose one of: text, json`);
   }
   const command = {
     chosen: choose(positionals, mutants),
@@ -79,9 +90,9 @@ function choose(words: readonly string[], mutants: readonly Mutant[]): readonly 
     const alike = mutants.filter(({ name }) => name.includes(word)).map(({ name }) => name);
     const hint =
       alike.length === 0
-        ? 'corral-mutants --list names all'
+        ? 'Run corral-mutants --list to see all of them.'
         : `Did you mean ${alike.join(' or ')}?`;
-    throw new Error(`no planted bug has the name or rule "${word}". ${hint}`);
+    throw new Error(`no mutant has the name or rule "${word}". ${hint}`);
   }
   return mutants.filter((mutant) => words.some((word) => named(word, mutant)));
 }
@@ -89,5 +100,5 @@ function choose(words: readonly string[], mutants: readonly Mutant[]): readonly 
 function wholeNumber(name: string, text: string): number {
   const value = Number(text);
   if (Number.isInteger(value) && value >= 1) return value;
-  throw new Error(`--${name} takes a whole number from 1 on, not "${text}"`);
+  throw new Error(`--${name} must be an integer of at least 1, not "${text}"`);
 }

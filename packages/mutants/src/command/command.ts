@@ -37,7 +37,7 @@ export async function runCommand(command: Command, around: Surroundings): Promis
   const broken = await control(verdicts, options);
   const escaped = verdicts.filter(({ outcome }) => outcome !== 'caught');
   say(`${sumOf(verdicts)}\ncode: ${around.code}\n`);
-  for (const line of broken) err(`the unchanged program fails, too: ${line}\n`);
+  for (const line of broken) err(`the unmodified code fails too: ${line}\n`);
   if (output === 'json') out(`${JSON.stringify(verdicts.map(asData))}\n`);
   if (broken.length > 0) return exitCode.violation;
   if (update) await updateReadme(verdicts);
@@ -85,7 +85,7 @@ async function control(
     const [judge, aim = ''] = key.split('/');
     const trial = { judge: judge === 'core' ? 'core' : 'cluster', aim, edits: [] } as const;
     const { seed, failure } = await runSeeds({ ...trial, seeds: [...chosen].map(String) }, options);
-    if (failure !== undefined) broken.push(`seed ${seed} of judge ${key}: ${failure.message}`);
+    if (failure !== undefined) broken.push(`seed ${seed} of checker ${key}: ${failure.message}`);
   }
   for (const file of files) {
     const { failed } = await runTests({ file }, [], options);
@@ -101,7 +101,7 @@ function lineOf({ mutant, outcome, found, message, seed, seeds, cpuMs }: Verdict
   const head = `${outcome.padEnd(9)} ${rule.padEnd(3)} ${name.padEnd(27)} ${took}`;
   if (outcome === 'caught') return `${head}  ${found}${where}`;
   const tried = seeds === undefined ? 'the tests pass' : `${seeds} seeds pass`;
-  if (outcome === 'survived') return `${head}  ${tried} with a server that ${does}`;
+  if (outcome === 'survived') return `${head}  ${tried} with a member that ${does}`;
   return `${head}  expected ${String(mutant.violates)}, found${where}: ${message || found}`;
 }
 
@@ -109,7 +109,7 @@ function sumOf(verdicts: readonly Verdict[]): string {
   const caught = verdicts.filter(({ outcome }) => outcome === 'caught');
   const times = caught.map(({ cpuMs }) => cpuMs / 1_000);
   const [middle, most] = [median(times), Math.max(0, ...times)].map((time) => time.toFixed(1));
-  return `${caught.length} of ${verdicts.length} caught; CPU time: median ${middle} s, at most ${most} s`;
+  return `${caught.length} of ${verdicts.length} caught; CPU time: median ${middle} s, maximum ${most} s`;
 }
 
 function asData({ mutant, ...verdict }: Verdict): Record<string, unknown> {

@@ -12,7 +12,7 @@ export async function withTable(
   mutants: readonly Mutant[],
 ): Promise<string> {
   const [from, to] = [readme.indexOf(begin), readme.indexOf(end)];
-  if (from < 0 || to < from) throw new Error(`the README has no place for the table: ${begin}`);
+  if (from < 0 || to < from) throw new Error(`packages/mutants/README.md lacks the table marker ${begin}`);
   const rows = rowsOf(readme);
   for (const verdict of verdicts) {
     if (verdict.outcome === 'caught') rows.set(verdict.mutant.name, row(verdict));
@@ -20,7 +20,7 @@ export async function withTable(
   }
   const kept = mutants.flatMap(({ name }) => rows.get(name) ?? []);
   const table = [
-    '| rule | name | a server that | seen in | judge | caught by | seed | CPU s |',
+    '| rule | name | the mutated member | seen in | checker | caught by | seed | CPU s |',
     '| --- | --- | --- | --- | --- | --- | --: | --: |',
     ...kept,
   ];
@@ -50,7 +50,7 @@ function row({ mutant, found, seed, cpuMs }: Verdict): string {
 function sum(rows: readonly string[]): string {
   const times = rows.map((line) => Number(line.split('|').at(-2)));
   return (
-    `${rows.length} planted bugs, all caught: in ${median(times).toFixed(1)} s of CPU time in the ` +
-    `median, ${Math.max(0, ...times).toFixed(1)} s at most.`
+    `All ${rows.length} mutants were caught. CPU time per mutant: ` +
+    `median ${median(times).toFixed(1)} s, maximum ${Math.max(0, ...times).toFixed(1)} s.`
   );
 }

@@ -27,7 +27,7 @@ export function readAccepted(path: string): readonly Accepted[] {
     else if (depth === 1) line = text.trim();
     else if (depth === 2) accepted.push({ key: `${file}\n${line}\n${text.trim()}`, file, why: '' });
     else if (depth === 3 && last !== undefined) last.why = `${last.why} ${text.trim()}`.trim();
-    else throw new Error(`${path}:${index + 1}: this line is indented by none of 0, 2, 4 and 6`);
+    else throw new Error(`${path}:${index + 1}: lines must be indented by 0, 2, 4 or 6 spaces`);
   }
   return accepted;
 }

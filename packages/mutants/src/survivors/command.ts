@@ -10,18 +10,23 @@ import type { ChangeInFile, Survey, SurveyOptions } from './survey.js';
 
 const acceptedFile = 'packages/mutants/accepted-survivors.txt';
 
-export const usage = `Changes source files in hundreds of small ways, and lists the changes that no test notices
+export const usage = `Mutation testing: make hundreds of small changes to source files, and list those that no test detects
 
-  npm run mutation -- packages/raft/src/follower.ts
+Usage:
+  npm run mutation -- FILE...     such as packages/raft/src/follower.ts
 
-  --tests PATH   a file or folder of tests; may be repeated. Without it, the tests of the same folder, or else
-                 of the package: packages/kv-raft/test/disk for packages/kv-raft/src/disk/wal.ts
-  --steps N      how far a long test goes with each change (default: 100000)
-  --noticed      lists the other changes, too, with the test that noticed each
-  -h, --help
+Options:
+  --tests PATH   A test file or directory. Repeatable. The default is the test directory that matches the
+                 source file (packages/kv-raft/test/disk for packages/kv-raft/src/disk/wal.ts), or else all
+                 tests of the package.
+  --steps N      Stop a long test after N steps for each mutant (default: 100000). A step is a loop iteration
+                 or the evaluation of a mutated expression.
+  --killed       Also list the killed mutants, each with the test that killed it
+  --noticed      Alias of --killed
+  -h, --help     Show this help
 
-A survivor needs a test, or a reason in ${acceptedFile}.
-Exit codes: 0 all is noticed or accepted, 1 something is not, 2 bad arguments.
+For each survivor, add a test, or explain in ${acceptedFile} why it is harmless.
+Exit codes: 0 every mutant was killed or is accepted, 1 new survivors or outdated entries, 2 invalid arguments.
 `;
 
 /** Gives the exit code. */
@@ -35,6 +40,7 @@ export async function runSurvey(
     options: {
       tests: { type: 'string', multiple: true, default: [] },
       steps: { type: 'string', default: '100000' },
+      killed: { type: 'boolean', default: false },
       noticed: { type: 'boolean', default: false },
       help: { type: 'boolean', short: 'h', default: false },
     },
@@ -44,8 +50,8 @@ export async function runSurvey(
     return 0;
   }
   const missing = [...files, ...values.tests].find((path) => !existsSync(join(repository, path)));
-  if (missing !== undefined) throw new Error(`there is no ${missing} in ${repository}`);
-  if (files.length === 0) throw new Error('name a source file, such as packages/raft/src/log.ts');
+  if (missing !== undefined) throw new Error(`${missing} does not exist in ${repository}`);
+  if (files.length === 0) throw new Error('specify a source file, such as packages/raft/src/log.ts');
   const tests = values.tests.length > 0 ? values.tests : [...new Set(files.map(testsOf))];
   const accepted = readAccepted(join(repository, acceptedFile));
   const keys = new Set(accepted.map(({ key }) => key));
@@ -54,7 +60,7 @@ export async function runSurvey(
   const found = await surveyAll(files, options, (file) =>
     accepted.filter((one) => one.file === file),
   );
-  if (values.noticed) {
+  if (values.killed || values.noticed) {
     for (const { where, test, why } of found.noticed) {
       say(`${where.file}:${where.line}: ${textOfChange(where)}\n    ${test}: ${why}`);
     }
@@ -123,7 +129,7 @@ function report(
     const reasons = accepted.filter((one) => one.key === key).length;
     if (new Set(changes.map(({ line }) => line)).size <= reasons) left.delete(key);
   }
-  for (const test of unfit) say(`judges nothing, since it fails when it runs twice: ${test}`);
+  for (const test of unfit) say(`test ignored, because it does not pass twice in a row without mutations: ${test}`);
   for (const changes of left.values()) {
     const [change] = changes;
     if (change === undefined) continue;
@@ -139,11 +145,11 @@ function report(
     if (why === '') return [`has no reason: ${name}`];
     if (alive.has(key)) return [];
     const test = testOf.get(key);
-    return [test === undefined ? `is gone: ${name}` : `is noticed by ${test}: ${name}`];
+    return [test === undefined ? `no longer matches the source: ${name}` : `is now killed by ${test}: ${name}`];
   });
-  for (const text of outdated) say(`${acceptedFile}: an accepted change ${text}`);
+  for (const text of outdated) say(`${acceptedFile}: an accepted survivor ${text}`);
   say(
-    `${tried} changes: ${noticed.length} noticed, ${keys.size} accepted, ${left.size} places to look at`,
+    `${tried} mutants: ${noticed.length} killed, ${keys.size} accepted, ${left.size} to review`,
   );
   return left.size + outdated.length === 0 ? 0 : 1;
 }

@@ -4,7 +4,7 @@
 export type Plan = {
   /** The lines that the run writes go here: Seen in a first run, Noticed in a later one. */
   readonly results: string;
-  /** The Noticed of the change that is awake stands here while a test runs, in case that it ends the process. */
+  /** The Noticed of the change that is awake stands here while a test runs, in case that the test process exited. */
   readonly awake: string;
   /** How many a test may take. One that would go on is stopped, and has noticed nothing. */
   readonly steps: number;
@@ -42,6 +42,6 @@ export type Seen = {
   readonly opposites: readonly number[];
 };
 
-export const endOfProcess = 'it ends the process';
+export const endOfProcess = 'the test process exited';
 
 export type Noticed = { readonly change: number; readonly test: string; readonly why: string };

@@ -67,7 +67,7 @@ export default class ChangingRunner extends TestRunner {
     if (ms === undefined) return run();
     let timer: NodeJS.Timeout | undefined;
     const end = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new Error('this test waits and waits')), ms * 5 + 3_000);
+      timer = setTimeout(() => reject(new Error('the test timed out')), ms * 5 + 3_000);
     });
     try {
       await Promise.race([run(), end]);

@@ -58,7 +58,7 @@ export async function survey(files: readonly string[], options: SurveyOptions): 
     const fit = seen.filter(({ isFit }) => isFit);
     const opposites = new Set(fit.flatMap((test) => test.opposites));
     const reached = new Set(fit.flatMap((test) => test.reached));
-    say(`${files.join(' ')}: ${reached.size} changes, ${fit.length} tests`);
+    say(`${files.join(' ')}: ${reached.size} mutants, ${fit.length} tests`);
     const noticed = new Map<number, Noticed>();
     const named = changes.map((change) => nameOf(change, opposites));
     const accepted = new Set(named.filter(options.isAccepted).map(({ id }) => id));

@@ -99,6 +99,6 @@ export class Switch {
     this.steps += 1;
     if (this.steps <= this.#limit) return;
     this.isOver = true;
-    throw new EndOfTry('this test goes on and on');
+    throw new EndOfTry('the test exceeded its step limit');
   }
 }

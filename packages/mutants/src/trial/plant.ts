@@ -13,7 +13,7 @@ const packagesFolder = join(repository, 'packages');
 
 /** This module runs as a source, or in a bundle elsewhere in the repository. */
 function findRepository(from: string): string {
-  if (from === dirname(from)) throw new Error('corral-mutants runs in a working tree of Corral');
+  if (from === dirname(from)) throw new Error('corral-mutants must be run from a clone of Corral');
   return existsSync(join(from, 'package-lock.json')) ? from : findRepository(dirname(from));
 }
 
@@ -29,8 +29,8 @@ export function checkPlanted(mutant: Mutant): void {
     if (times === 1) continue;
     throw new PlantError(
       'E_MUTANT_TEXT',
-      `cannot plant "${mutant.name}": its text stands ${times} times in packages/${file}, not once. ` +
-        'The source has changed: adapt the mutant in packages/mutants/src/catalogue',
+      `cannot apply mutant "${mutant.name}": its snippet occurs ${times} times in packages/${file}; expected once. ` +
+        'The source has changed, so update the mutant in packages/mutants/src/catalogue',
     );
   }
 }

@@ -48,7 +48,7 @@ type Answer = Omit<Verdict, 'mutant' | 'outcome' | 'found'> & {
 /** A bug may hang its judge, or take all memory. */
 function unfinished(error: unknown): Answer {
   const message = errorMessage(error);
-  return { invariant: 'the judge ends', message, seed: undefined, seeds: undefined, cpuMs: 0 };
+  return { invariant: 'the checker finishes', message, seed: undefined, seeds: undefined, cpuMs: 0 };
 }
 
 async function bySeeds(mutant: Mutant, options: TrialOptions): Promise<Answer> {
@@ -112,9 +112,9 @@ function run(command: readonly string[], { budgetS, signal }: TrialOptions): Pro
       try {
         resolve(JSON.parse(line));
       } catch {
-        const why = error === null ? 'it said nothing' : errorMessage(error);
+        const why = error === null ? 'it printed no result' : errorMessage(error);
         reject(
-          new Error(`a judge came to no end: ${why.slice(0, 2_000)}\n${stderr.slice(-2_000)}`),
+          new Error(`the checker did not finish: ${why.slice(0, 2_000)}\n${stderr.slice(-2_000)}`),
         );
       }
     });
