@@ -50,7 +50,7 @@ if (values.out === undefined) {
 async function bundleProgram(name, out) {
   const entry = programs[name];
   if (entry === undefined) {
-    throw new Error(`no program ${name}: ${Object.keys(programs).join(', ')} are known`);
+    throw new Error(`unknown program ${name}. Choose one of: ${Object.keys(programs).join(', ')}`);
   }
   const file = join(out, `${name}.mjs`);
   if (!compiled.includes(name)) return bundleModule(join(packagesFolder, entry), file);
@@ -156,7 +156,7 @@ function compile(name, folder) {
     const options = { env: {}, stdio: 'pipe', timeout: 20_000, killSignal: 'SIGKILL' };
     execFileSync(process.execPath, [tool, name, folder, data], options);
   } catch (error) {
-    console.error(`${name} did not work when it was tried: ${error.message}`);
+    console.error(`${name} failed in the warm-up run that creates its V8 code cache: ${error.message}`);
   } finally {
     if (data !== undefined) rmSync(data, { recursive: true, force: true });
   }

@@ -37,7 +37,7 @@ start() {
   local engine=$!
   until docker version >/dev/null 2>&1; do
     if ! kill -0 "$engine" 2>/dev/null; then
-      echo 'the Docker engine does not start:' >&2
+      echo 'the Docker daemon failed to start. The end of its log:' >&2
       tail -n 20 "$log" >&2
       exit 1
     fi

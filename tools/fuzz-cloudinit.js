@@ -15,7 +15,8 @@ import { seededPrng } from '@corral/kit';
 
 const usage = `usage: node tools/fuzz-cloudinit.js [--seconds 60] [--seed N]
 
-Prints the seed, and the smallest text that still fails. Exit code 1: something failed.
+Fuzzes the cloud-config parser with random mutations of the files in examples/. Run "npm run build" first.
+Prints the seed. If an input fails, prints the smallest version of it that still fails, and exits with 1.
 `;
 /** A text that takes longer is a finding, too. */
 const slowMs = 3_000;
@@ -123,7 +124,7 @@ function findProblem(text) {
     for (const one of checkUserData(text).findings) {
       const width = lines[one.line - 1]?.length ?? -1;
       if (one.line < 1 || one.column < 1 || one.column > width + 2) {
-        return `there is no ${one.line}:${one.column} for "${one.message}"`;
+        return `"${one.message}" is reported at ${one.line}:${one.column}, which is outside the input`;
       }
       renderPretty(one, text, 'a.yaml');
     }
@@ -137,14 +138,14 @@ function findProblem(text) {
       const windows = parseUserData(text.replace(/\r+\n|[\r\n]/g, '\r\n'));
       const config = windows.kind === 'cloud-config' ? windows.config : undefined;
       if (JSON.stringify(config) !== JSON.stringify(data.config)) {
-        return 'the line ends of Windows change the config';
+        return 'CRLF line endings change the parsed config';
       }
     }
   } catch (error) {
     return error instanceof Error ? (error.stack ?? error.message) : String(error);
   }
   const tookMs = performance.now() - begun;
-  return tookMs > slowMs ? `it takes ${Math.round(tookMs)} ms` : undefined;
+  return tookMs > slowMs ? `parsing took ${Math.round(tookMs)} ms` : undefined;
 }
 
 /**
@@ -204,13 +205,13 @@ function main() {
     const index = progress[0] ?? 0;
     if (index !== last.index) last = { index, at: Date.now() };
     else if (Date.now() - last.at > hangMs) {
-      process.stdout.write(`this text hangs\n${JSON.stringify(makeText(seed, index))}\n`);
+      process.stdout.write(`the parser hangs on this input:\n${JSON.stringify(makeText(seed, index))}\n`);
       process.exit(1);
     }
   }, 500);
   worker.on('exit', (code) => {
     clearInterval(watch);
-    process.stdout.write(`${progress[0]} texts were read\n`);
+    process.stdout.write(`${progress[0]} inputs tested\n`);
     if (code !== 0) process.exitCode = 1;
   });
 }

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Unpacks etcd, etcdctl and etcdutl of a newer Debian below FOLDER/usr/bin, to compare with. It installs nothing, needs
-# no root, and leaves the machine's own lists of packages alone.
+# Unpacks etcd, etcdctl and etcdutl from a newer Debian release into DIRECTORY/usr/bin, for comparisons with Corral.
+# It installs nothing, does not need root, and does not change the system's package lists.
 #
-#   tools/newer-etcd.sh FOLDER [SUITE]         SUITE: forky
-#   PATH="FOLDER/usr/bin:$PATH" npm run answers
+#   tools/newer-etcd.sh DIRECTORY [SUITE]         SUITE is the Debian release (default: forky)
+#   PATH="DIRECTORY/usr/bin:$PATH" npm run answers
 set -euo pipefail
 if [ $# -lt 1 ] || [ "${1#-}" != "$1" ]; then
   sed -n '2,/^set/{/^set/d;s/^# \{0,1\}//;p}' "$0"

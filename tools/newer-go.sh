@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Unpacks Go, Ginkgo 2 and Gomega of a newer Debian below DIRECTORY, for the tests that build Ginkgo suites and the Go
-# operator example. It installs nothing and needs no root.
+# Unpacks Go, Ginkgo 2 and Gomega from a newer Debian release into DIRECTORY, for the tests that build Ginkgo suites and
+# the Go operator example. It installs nothing and does not need root.
 #
-#   tools/newer-go.sh DIRECTORY [SUITE]         SUITE: forky
+#   tools/newer-go.sh DIRECTORY [SUITE]         SUITE is the Debian release (default: forky)
 #   export CORRAL_TEST_GO=DIRECTORY
 set -euo pipefail
 if [ $# -lt 1 ] || [ "${1#-}" != "$1" ]; then

@@ -9,13 +9,13 @@ set -euo pipefail
 kind=${1-}
 
 lack() {
-  echo "no $kind engine here: $1" >&2
+  echo "cannot run a $kind Docker daemon here: $1" >&2
   exit 77
 }
 
 need() {
   for program; do
-    command -v "$program" >/dev/null || lack "it needs $program"
+    command -v "$program" >/dev/null || lack "$program is not installed"
   done
 }
 
@@ -24,7 +24,7 @@ await() {
   until docker version >/dev/null 2>&1; do
     if ! kill -0 "$1" 2>/dev/null; then
       tail -n 5 "$folder/log" >&2
-      lack 'it does not start, see above'
+      lack 'it failed to start (see the log above)'
     fi
     sleep 0.1
   done
@@ -42,7 +42,7 @@ with_cgroup2() {
   machine=${DOCKER_HOST-unix:///var/run/docker.sock}
   ip link set lo up
   umount --recursive /sys/fs/cgroup 2>/dev/null || mount -t tmpfs none /sys/fs/cgroup
-  mount -t cgroup2 none /sys/fs/cgroup || lack 'the kernel has no cgroup v2'
+  mount -t cgroup2 none /sys/fs/cgroup || lack 'the kernel does not support cgroup v2'
   export DOCKER_HOST=unix://$folder/docker.sock
   dockerd --host "$DOCKER_HOST" --data-root "$folder/data" --exec-root "$folder/run" \
     --pidfile "$folder/pid" --bridge none >"$folder/log" 2>&1 </dev/null &
@@ -86,8 +86,8 @@ case $kind in
 esac
 shift
 need docker dockerd unshare ip
-[ "$(id -u)" = 0 ] || lack 'only root can start it'
-unshare --mount --net true 2>/dev/null || lack 'name spaces cannot be made'
+[ "$(id -u)" = 0 ] || lack 'starting it requires root'
+unshare --mount --net true 2>/dev/null || lack 'namespaces cannot be created'
 folder=$(mktemp -d /tmp/corral-engine-XXXXXX)
 user=corral-engine-$$
 remove() {

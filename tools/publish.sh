@@ -15,10 +15,10 @@ npm_name=corral-cluster
 
 version=$(sed -n 's/^  "version": "\(.*\)",$/\1/p' package.json)
 if [ "${1-}" != first ] && [ "${GITHUB_REF_NAME-}" != "v$version" ]; then
-  echo "package.json has the version $version, and the tag is ${GITHUB_REF_NAME-missing}" >&2
+  echo "the tag must be v$version to match package.json, but it is ${GITHUB_REF_NAME-missing}" >&2
   exit 1
 fi
-: "${GITHUB_REPOSITORY:?name the repository on GitHub, as OWNER/NAME}"
+: "${GITHUB_REPOSITORY:?set it to the GitHub repository, as OWNER/NAME}"
 image=ghcr.io/${GITHUB_REPOSITORY,,}/cluster
 repository=git+https://github.com/$GITHUB_REPOSITORY.git
 
@@ -31,12 +31,12 @@ check_name() {
   local answer versions
   if ! answer=$(npm view "$npm_name" repository.url --loglevel=error 2>&1); then
     [[ $answer == *E404* ]] || fail "$answer"
-    fail "npm has no package $npm_name yet: make it by \"tools/publish.sh first\" (docs/developing.md, Releases)"
+    fail "$npm_name does not exist on npm yet. Create it with \"tools/publish.sh first\" (docs/developing.md, Releases)"
   fi
   [[ ${answer,,} == *"${repository,,}"* ]] ||
-    fail "$npm_name on npm is another project's (${answer:-no repository}): change npm_name in tools/publish.sh"
+    fail "$npm_name on npm belongs to another project (${answer:-no repository}). Change npm_name in tools/publish.sh"
   versions=$(npm view "$npm_name" versions --json)
-  [[ $versions != *"\"$version\""* ]] || fail "$npm_name on npm has the version $version already"
+  [[ $versions != *"\"$version\""* ]] || fail "version $version of $npm_name is already published on npm"
 }
 
 name_package() {

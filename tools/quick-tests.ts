@@ -16,7 +16,7 @@ const { spawn } = starter;
 
 function check(file: string): void {
   if (file === process.execPath || file === 'node' || file.startsWith(top))
-    throw new Error(`a quick test starts ${file}: let the name of its file end in .slow.test.ts`);
+    throw new Error(`quick tests must not start ${file}. Move this test to a *.slow.test.ts file`);
 }
 
 starter.spawn = function (options) {

@@ -1,11 +1,11 @@
-// Records what a release promises to its users: node tools/record-release.js NAME [FOLDER]
-// FOLDER is a built tree of the release; default: this one.
+// Records what a release promises to its users: node tools/record-release.js NAME [DIRECTORY]
+// DIRECTORY is a built tree of the release; default: this one.
 import { join } from 'node:path';
 import { runnerImport } from 'vite';
 
 const [name, root = join(import.meta.dirname, '..')] = process.argv.slice(2);
 if (name === undefined) {
-  process.stderr.write('usage: node tools/record-release.js NAME [FOLDER]\n');
+  process.stderr.write('usage: node tools/record-release.js NAME [DIRECTORY]\n');
   process.exit(2);
 }
 // Node 20 has no `using`.

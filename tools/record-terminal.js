@@ -76,7 +76,7 @@ try {
     now += keyMs;
     show('\n\r');
     const code = await run(command);
-    if (code !== 0) throw new Error(`${command}: exit code ${code}`);
+    if (code !== 0) throw new Error(`"${command}" exited with ${code}`);
     now += readMs;
   }
   const options = { title: commands.join(', '), columns, height, endMs: Math.round(now) };

@@ -60,7 +60,7 @@ function archive(processor) {
   execFileSync('tar', words, { env: { XZ_OPT: '-T0', ...process.env }, stdio: 'inherit' });
   rmSync(folder, { recursive: true });
   const { size } = statSync(join(work, file));
-  if (size > bytesMax) throw new Error(`${file} has ${size} bytes, more than ${bytesMax}`);
+  if (size > bytesMax) throw new Error(`${file} is ${size} bytes; the limit is ${bytesMax}`);
   copyFileSync(join(work, file), join(out, file));
   console.log(`${join(out, file)}  ${(size / 1e6).toFixed(1)} MB`);
 }
@@ -102,7 +102,7 @@ function pack(name, source) {
   try {
     execFileSync('npm', words, { stdio: ['ignore', 'ignore', 'pipe'] });
   } catch (error) {
-    console.error(`npm does not give ${source}: ${error.stderr}`);
+    console.error(`npm pack ${source} failed: ${error.stderr}`);
     process.exit(source === top ? 1 : 5);
   }
   return join(folder, readdirSync(folder)[0]);

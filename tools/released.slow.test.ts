@@ -36,12 +36,12 @@ describe('a promise', () => {
     };
 
     expect(lacking(released, today)).toEqual([
-      '@corral/kit: Clock is gone. Export it again, also where the code has moved',
-      '@corral/kit: poll is a type only. Export it again, also where the code has moved',
-      'corral up: --central is gone',
-      'corral ls: the command is gone',
-      'corral ls: "[].name string" is gone from the answer',
-      'corral ls: "[].leader" is gone from the answer',
+      '@corral/kit: Clock is missing. Keep exporting it from here, even if the code has moved',
+      '@corral/kit: poll is exported only as a type. Keep exporting it from here, even if the code has moved',
+      'corral up: --central is missing',
+      'corral ls: the command is missing',
+      'corral ls: "[].name string" is missing from the JSON output',
+      'corral ls: "[].leader" is missing from the JSON output',
     ]);
   });
 });

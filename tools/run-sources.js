@@ -133,6 +133,6 @@ function describeCode() {
     const more = changed.length > 3 ? ` and ${changed.length - 3} more` : '';
     return `${commit}, with changes in ${changed.slice(0, 3).join(' ')}${more}`;
   } catch {
-    return 'the sources that are there now';
+    return 'the current sources (no git commit found)';
   }
 }

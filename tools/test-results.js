@@ -47,10 +47,10 @@ export function sumOf(results) {
  * @param {boolean} hasRest
  */
 export function closingLines({ passed, failed, skipped, proven, notTested }, hasRest) {
-  const rest = '`npm run test:all` also runs the tests that start programs or take long.';
+  const rest = '`npm run test:all` also runs the slow tests, including those that start processes.';
   return [
     ...[...new Set(notTested)].sort(),
-    ...proven.map((name) => `proven: ${name}`),
+    ...proven.map((name) => `verified: ${name}`),
     ...(hasRest ? [rest] : []),
     `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`,
   ]

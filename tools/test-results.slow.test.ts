@@ -17,7 +17,7 @@ const bad = {
 
 it('two runs are one sum, below each reason once and what was proven', () => {
   expect(closingLines(sumOf([good, bad]), false)).toBe(
-    `${noEngine}\nkeys are not read back\nproven: it boots\n5 passed, 1 failed, 1 skipped\n`,
+    `${noEngine}\nkeys are not read back\nverified: it boots\n5 passed, 1 failed, 1 skipped\n`,
   );
   expect(closingLines(sumOf([]), false)).toBe('0 passed, 0 failed\n');
 });

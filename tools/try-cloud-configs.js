@@ -20,15 +20,16 @@ const places = {
 };
 const own = new Set(programsAt('everywhere'));
 const limitMs = 60_000;
-const usage = `usage: node tools/try-cloud-configs.js FOLDER [--units] [NAME-PART...]
+const usage = `usage: node tools/try-cloud-configs.js DIRECTORY [--units] [FILTER...]
 
-Boots each cloud-config of FOLDER (*.yaml, *.yml), or those with a NAME-PART in their names, as the file
-of one central node, of three, and of a worker, and prints how long that took or why it failed.
+Boots each cloud-config (*.yaml, *.yml) in DIRECTORY in three setups: on one central node, on three central
+nodes, and on a worker. Prints the boot time, or why the boot failed. With FILTER, tests only the files whose
+names contain one of the filters.
 
-  --units     also boot files whose units run programs that are not Corral's own; else they are only read
-  -h, --help  print this
+  --units     Also boot files whose units run third-party programs. By default these are only validated.
+  -h, --help  Show this help
 
-A file with "validate-only" in its name is only read. Exit code 1: a boot failed.
+Files with "validate-only" in their names are never booted. Exits with 1 if a boot failed.
 `;
 
 /**
@@ -99,9 +100,9 @@ async function tryFile(path, mayRun, home) {
     const foreign = mayRun ? [] : foreignPrograms(file);
     if (path.includes('validate-only') || foreign.length > 0) {
       const { findings } = parseUserData(file.text);
-      const why = foreign.length > 0 ? [`not booted: it runs ${foreign.join(' ')}`] : [];
+      const why = foreign.length > 0 ? [`its units run third-party programs (use --units to boot it): ${foreign.join(' ')}`] : [];
       const found = findings.map(({ line, column, message }) => `${line}:${column} ${message}`);
-      return [{ cell: 'read only', said: [...why, ...found] }];
+      return [{ cell: 'not booted', said: [...why, ...found] }];
     }
     const results = [];
     for (const place of Object.values(places)) results.push(await boot(file, place, home));
@@ -116,7 +117,7 @@ async function tryFile(path, mayRun, home) {
  * @returns {never}
  */
 function refuse(why) {
-  process.stderr.write(`${why}: node tools/try-cloud-configs.js --help tells what can be given\n`);
+  process.stderr.write(`${why}. Run node tools/try-cloud-configs.js --help for usage.\n`);
   process.exit(2);
 }
 
@@ -149,12 +150,12 @@ if (values.help) {
   process.stdout.write(usage);
   process.exit();
 }
-const [folder = refuse('FOLDER is missing'), ...parts] = positionals;
+const [folder = refuse('DIRECTORY is missing'), ...parts] = positionals;
 const names = listFiles(folder);
 const wanted = names.filter(
   (name) => parts.length === 0 || parts.some((one) => name.includes(one)),
 );
-if (wanted.length === 0) refuse(`${folder} has no such *.yaml or *.yml`);
+if (wanted.length === 0) refuse(`${folder} contains no matching *.yaml or *.yml file`);
 const width = Math.max(0, ...wanted.map((name) => name.length));
 const home = mkdtempSync(join(tmpdir(), 'corral-try-'));
 let failures = 0;

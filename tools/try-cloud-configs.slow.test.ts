@@ -11,13 +11,13 @@ function run(...words: readonly string[]) {
 it('--help prints the usage', () => {
   const { stdout, stderr, status } = run('--help');
 
-  expect(stdout).toMatch(/^usage: node tools\/try-cloud-configs\.js FOLDER \[--units\]/);
+  expect(stdout).toMatch(/^usage: node tools\/try-cloud-configs\.js DIRECTORY \[--units\]/);
   expect([stderr, status]).toEqual(['', 0]);
 });
 
 it.each([
   [['--unit', 'x'], /^Unknown option '--unit'/],
-  [[], /^FOLDER is missing/],
+  [[], /^DIRECTORY is missing/],
   [['/none/here'], /^\/none\/here cannot be read: ENOENT/],
 ])('%j is refused in one line, with the cure', (words, why) => {
   const { stdout, stderr, status } = run(...words);

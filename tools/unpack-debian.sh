@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Unpacks packages of another Debian release below DIRECTORY. It installs nothing, needs no root, and leaves the
-# machine's own package lists alone. Of the packages and their dependencies it takes those whose names match PATTERN.
+# Unpacks packages from another Debian release into DIRECTORY. Of the listed packages and their dependencies, only those
+# whose names match PATTERN are unpacked. It installs nothing, does not need root, and does not change the system's
+# package lists.
 #
 #   tools/unpack-debian.sh DIRECTORY SUITE PATTERN PACKAGE...
 set -euo pipefail

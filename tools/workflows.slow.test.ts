@@ -130,7 +130,7 @@ npm publish --tag first --access public
     ['is not there yet', refusing('E404'), 1, /publish\.sh first/],
     ['is of another', onNpm('git://github.com/other/corral.git'), 1, /another project.*npm_name/],
     ['names no repository', onNpm(''), 1, /another project/],
-    ['has this version', onNpm(ours, version), 1, /has the version .* already/],
+    ['has this version', onNpm(ours, version), 1, /version .* is already published/],
     ['cannot be asked for', refusing('E503'), 1, /E503/],
   ])('knows a name on npm that %s', (_, view, code, said) => {
     expect(publish('name', { view })).toEqual({

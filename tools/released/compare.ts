@@ -7,20 +7,20 @@ export function lacking(released: Contract, today: Contract): readonly string[] 
     Object.entries(names).flatMap(([name, kind]) => {
       const now = today.exports[entry]?.[name];
       if (now === kind || now === 'value') return [];
-      const what = now === undefined ? 'is gone' : 'is a type only';
-      return [`${entry}: ${name} ${what}. Export it again, also where the code has moved`];
+      const what = now === undefined ? 'is missing' : 'is exported only as a type';
+      return [`${entry}: ${name} ${what}. Keep exporting it from here, even if the code has moved`];
     }),
   );
   const flags = Object.entries(released.programs).flatMap(([command, known]) => {
     const now = today.programs[command];
-    if (now === undefined) return [`${command}: the command is gone`];
-    return known.filter((flag) => !now.includes(flag)).map((flag) => `${command}: ${flag} is gone`);
+    if (now === undefined) return [`${command}: the command is missing`];
+    return known.filter((flag) => !now.includes(flag)).map((flag) => `${command}: ${flag} is missing`);
   });
   const answers = Object.entries(released.answers).flatMap(([question, fields]) => {
     const now = today.answers[question] ?? [];
     return fields
       .filter((field) => !now.some((one) => isSame(field, one)))
-      .map((field) => `${question}: "${field}" is gone from the answer`);
+      .map((field) => `${question}: "${field}" is missing from the JSON output`);
   });
   return [...exports, ...flags, ...answers];
 }
