@@ -156,7 +156,9 @@ function compile(name, folder) {
     const options = { env: {}, stdio: 'pipe', timeout: 20_000, killSignal: 'SIGKILL' };
     execFileSync(process.execPath, [tool, name, folder, data], options);
   } catch (error) {
-    console.error(`${name} failed in the warm-up run that creates its V8 code cache: ${error.message}`);
+    console.error(
+      `${name} failed in the warm-up run that creates its V8 code cache: ${error.message}`,
+    );
   } finally {
     if (data !== undefined) rmSync(data, { recursive: true, force: true });
   }

@@ -205,7 +205,9 @@ function main() {
     const index = progress[0] ?? 0;
     if (index !== last.index) last = { index, at: Date.now() };
     else if (Date.now() - last.at > hangMs) {
-      process.stdout.write(`the parser hangs on this input:\n${JSON.stringify(makeText(seed, index))}\n`);
+      process.stdout.write(
+        `the parser hangs on this input:\n${JSON.stringify(makeText(seed, index))}\n`,
+      );
       process.exit(1);
     }
   }, 500);

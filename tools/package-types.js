@@ -35,7 +35,8 @@ export function collectTypes(entries, { packages, out }) {
 function declarationOf(name, from, packages) {
   if (name.startsWith('.')) return join(dirname(from), name.replace(/\.js$/, '.d.ts'));
   const [, folder, below = ''] = /^@corral\/([^/]+)(\/.+)?$/.exec(name) ?? [];
-  if (folder === undefined) throw new Error(`${from}: imports types from ${name}, which users of the package do not have`);
+  if (folder === undefined)
+    throw new Error(`${from}: imports types from ${name}, which users of the package do not have`);
   const { exports } = JSON.parse(readFileSync(join(packages, folder, 'package.json'), 'utf8'));
   return join(packages, folder, exports[`.${below}`].types);
 }

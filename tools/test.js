@@ -44,7 +44,9 @@ async function run(program, args) {
 
 /** Tests that were interrupted leave clusters and programs, which go by the folders that their names tell. */
 function leaveNothing() {
-  process.stderr.write('interrupted: cleaning up the clusters and processes that the tests started\n');
+  process.stderr.write(
+    'interrupted: cleaning up the clusters and processes that the tests started\n',
+  );
   // Clusters of the user are none of its business.
   const home = mkdtempSync(join(tmpdir(), 'corral-no-clusters-'));
   const corral = join(root, 'packages/cli/bin/corral.js');

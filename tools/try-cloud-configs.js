@@ -100,7 +100,10 @@ async function tryFile(path, mayRun, home) {
     const foreign = mayRun ? [] : foreignPrograms(file);
     if (path.includes('validate-only') || foreign.length > 0) {
       const { findings } = parseUserData(file.text);
-      const why = foreign.length > 0 ? [`its units run third-party programs (use --units to boot it): ${foreign.join(' ')}`] : [];
+      const why =
+        foreign.length > 0
+          ? [`its units run third-party programs (use --units to boot it): ${foreign.join(' ')}`]
+          : [];
       const found = findings.map(({ line, column, message }) => `${line}:${column} ${message}`);
       return [{ cell: 'not booted', said: [...why, ...found] }];
     }

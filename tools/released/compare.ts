@@ -14,7 +14,9 @@ export function lacking(released: Contract, today: Contract): readonly string[] 
   const flags = Object.entries(released.programs).flatMap(([command, known]) => {
     const now = today.programs[command];
     if (now === undefined) return [`${command}: the command is missing`];
-    return known.filter((flag) => !now.includes(flag)).map((flag) => `${command}: ${flag} is missing`);
+    return known
+      .filter((flag) => !now.includes(flag))
+      .map((flag) => `${command}: ${flag} is missing`);
   });
   const answers = Object.entries(released.answers).flatMap(([question, fields]) => {
     const now = today.answers[question] ?? [];

@@ -3,15 +3,20 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-it.each(['--killed', '--noticed'])('%s counts a mutant that crashes the process as killed', (flag) => {
-  const folder = 'packages/mutants/test/surveyed';
-  const command = join(import.meta.dirname, '../dist/survivors/main.js');
-  const words = [`${folder}/cautious.ts`, '--tests', `${folder}/cautious.judge.ts`, flag];
+it.each(['--killed', '--noticed'])(
+  '%s counts a mutant that crashes the process as killed',
+  (flag) => {
+    const folder = 'packages/mutants/test/surveyed';
+    const command = join(import.meta.dirname, '../dist/survivors/main.js');
+    const words = [`${folder}/cautious.ts`, '--tests', `${folder}/cautious.judge.ts`, flag];
 
-  const { status, stdout } = spawnSync(process.execPath, [command, ...words], { encoding: 'utf8' });
+    const { status, stdout } = spawnSync(process.execPath, [command, ...words], {
+      encoding: 'utf8',
+    });
 
-  expect(stdout).toMatch(/count === 2 -> true\n.*takes one: the test process exited\n/);
-  expect(stdout).toMatch(/count \+ 1 -> count - 1\n.*takes one: expected/);
-  expect(stdout).toMatch(/cautious\.ts:4\n.*\n {4}count > 3 -> count >= 3\n/);
-  expect(status).toBe(1);
-});
+    expect(stdout).toMatch(/count === 2 -> true\n.*takes one: the test process exited\n/);
+    expect(stdout).toMatch(/count \+ 1 -> count - 1\n.*takes one: expected/);
+    expect(stdout).toMatch(/cautious\.ts:4\n.*\n {4}count > 3 -> count >= 3\n/);
+    expect(status).toBe(1);
+  },
+);

@@ -15,7 +15,7 @@ export const membership: readonly Mutant[] = [
     name: 'change-before-own-entry',
     rule: 'R14',
     does: 'proposes a membership change before committing an entry in its term',
-    seenIn: "Raft as first published",
+    seenIn: 'Raft as first published',
     file: 'raft/src/leader.ts',
     from: "if (core.log.term(core.commit) !== core.term) return refuse(core, 'no-entry-in-term');",
     to: '',

@@ -12,7 +12,8 @@ export async function withTable(
   mutants: readonly Mutant[],
 ): Promise<string> {
   const [from, to] = [readme.indexOf(begin), readme.indexOf(end)];
-  if (from < 0 || to < from) throw new Error(`packages/mutants/README.md lacks the table marker ${begin}`);
+  if (from < 0 || to < from)
+    throw new Error(`packages/mutants/README.md lacks the table marker ${begin}`);
   const rows = rowsOf(readme);
   for (const verdict of verdicts) {
     if (verdict.outcome === 'caught') rows.set(verdict.mutant.name, row(verdict));

@@ -51,7 +51,8 @@ export async function runSurvey(
   }
   const missing = [...files, ...values.tests].find((path) => !existsSync(join(repository, path)));
   if (missing !== undefined) throw new Error(`${missing} does not exist in ${repository}`);
-  if (files.length === 0) throw new Error('specify a source file, such as packages/raft/src/log.ts');
+  if (files.length === 0)
+    throw new Error('specify a source file, such as packages/raft/src/log.ts');
   const tests = values.tests.length > 0 ? values.tests : [...new Set(files.map(testsOf))];
   const accepted = readAccepted(join(repository, acceptedFile));
   const keys = new Set(accepted.map(({ key }) => key));
@@ -129,7 +130,8 @@ function report(
     const reasons = accepted.filter((one) => one.key === key).length;
     if (new Set(changes.map(({ line }) => line)).size <= reasons) left.delete(key);
   }
-  for (const test of unfit) say(`test ignored, because it does not pass twice in a row without mutations: ${test}`);
+  for (const test of unfit)
+    say(`test ignored, because it does not pass twice in a row without mutations: ${test}`);
   for (const changes of left.values()) {
     const [change] = changes;
     if (change === undefined) continue;
@@ -145,11 +147,13 @@ function report(
     if (why === '') return [`has no reason: ${name}`];
     if (alive.has(key)) return [];
     const test = testOf.get(key);
-    return [test === undefined ? `no longer matches the source: ${name}` : `is now killed by ${test}: ${name}`];
+    return [
+      test === undefined
+        ? `no longer matches the source: ${name}`
+        : `is now killed by ${test}: ${name}`,
+    ];
   });
   for (const text of outdated) say(`${acceptedFile}: an accepted survivor ${text}`);
-  say(
-    `${tried} mutants: ${noticed.length} killed, ${keys.size} accepted, ${left.size} to review`,
-  );
+  say(`${tried} mutants: ${noticed.length} killed, ${keys.size} accepted, ${left.size} to review`);
   return left.size + outdated.length === 0 ? 0 : 1;
 }

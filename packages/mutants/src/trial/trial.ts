@@ -48,7 +48,13 @@ type Answer = Omit<Verdict, 'mutant' | 'outcome' | 'found'> & {
 /** A bug may hang its judge, or take all memory. */
 function unfinished(error: unknown): Answer {
   const message = errorMessage(error);
-  return { invariant: 'the checker finishes', message, seed: undefined, seeds: undefined, cpuMs: 0 };
+  return {
+    invariant: 'the checker finishes',
+    message,
+    seed: undefined,
+    seeds: undefined,
+    cpuMs: 0,
+  };
 }
 
 async function bySeeds(mutant: Mutant, options: TrialOptions): Promise<Answer> {

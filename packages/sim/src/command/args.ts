@@ -100,7 +100,8 @@ function parse(words: readonly string[], firstSeed: number): Parsed {
   const ignored = (
     ['seeds', 'minutes', 'jobs', 'profile', 'settings', 'world', 'trace', 'shrink'] as const
   ).find((name) => kind !== 'seeds' && values[name] !== undefined && values[name] !== false);
-  if (ignored !== undefined) throw new Error(`--${ignored} cannot be used with the ${kind} command`);
+  if (ignored !== undefined)
+    throw new Error(`--${ignored} cannot be used with the ${kind} command`);
   for (const name of ['workers', 'members'] as const) {
     if (kind === 'scale' || values[name] === undefined) continue;
     throw new Error(`--${name} can only be used with the scale command`);
@@ -173,7 +174,8 @@ function worldOf(text: string | undefined): Partial<SimOptions> {
   } catch (error) {
     throw new Error(`--settings is not valid JSON: ${errorMessage(error)}`, { cause: error });
   }
-  if (typeof world !== 'object' || world === null) throw new Error('--settings must be a JSON object');
+  if (typeof world !== 'object' || world === null)
+    throw new Error('--settings must be a JSON object');
   const { everyMs } = world as Partial<SimOptions>;
   for (const kind of Object.keys(everyMs ?? {})) oneOf('fault', kind, faultKinds);
   return world;

@@ -115,7 +115,9 @@ async function shrinkFailure(
   command: Command,
   { out, err }: Surroundings,
 ): Promise<void> {
-  err(`shrinking: searching for simpler settings with which seed ${seed} still violates "${invariant}"\n`);
+  err(
+    `shrinking: searching for simpler settings with which seed ${seed} still violates "${invariant}"\n`,
+  );
   const small = await shrink(seed, command.profile, command.world, (found) => {
     err(`  ${JSON.stringify(found)}\n`);
   });

@@ -66,7 +66,7 @@ export class FleetCluster {
 
   /** A unit that is not where its user wants it, if any. */
   unsettled(): string | undefined {
-    if (this.#user.isBusy) return 'a user's change to fleet's registry has not completed';
+    if (this.#user.isBusy) return 'a change to the fleet registry has not completed';
     for (const [name, wish] of this.#user.wishes) {
       const hosts = this.#hostsOf(name);
       const count = this.#wanted(wish);

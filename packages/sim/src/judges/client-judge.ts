@@ -39,7 +39,12 @@ export class ClientJudge {
       if (index === undefined) return;
       const fresh = index >= asked.floor;
       const rule = 'a refusal judges the present state';
-      this.#verdicts.expect(fresh, rule, () => `${asked.who} was rejected at index ${index}, but ${asked.floor} had already been observed`);
+      this.#verdicts.expect(
+        fresh,
+        rule,
+        () =>
+          `${asked.who} was rejected at index ${index}, but ${asked.floor} had already been observed`,
+      );
       this.floor = Math.max(this.floor, index);
       return;
     }
@@ -52,10 +57,18 @@ export class ClientJudge {
     const event = this.#store.event(modifiedIndex);
     const held = event?.node.key === key;
     const rule = 'what is acknowledged was applied';
-    this.#verdicts.expect(held, rule, () => `${who}: ${action.kind} ${key} at index ${modifiedIndex}`);
+    this.#verdicts.expect(
+      held,
+      rule,
+      () => `${who}: ${action.kind} ${key} at index ${modifiedIndex}`,
+    );
     const later = modifiedIndex > floor;
     const order = 'writes take effect between question and answer';
-    this.#verdicts.expect(later, order, () => `${who} wrote at index ${modifiedIndex}, but ${floor} had already been observed`);
+    this.#verdicts.expect(
+      later,
+      order,
+      () => `${who} wrote at index ${modifiedIndex}, but ${floor} had already been observed`,
+    );
     this.floor = Math.max(this.floor, modifiedIndex);
   }
 
@@ -75,7 +88,11 @@ export class ClientJudge {
       return;
     }
     const gone = this.#absentSince(key, newest);
-    this.#verdicts.expect(gone, rule, () => `${who} did not find ${key}, which was set at index ${newest}`);
+    this.#verdicts.expect(
+      gone,
+      rule,
+      () => `${who} did not find ${key}, which was set at index ${newest}`,
+    );
   }
 
   /** A plain read may be old, but is of a state that was there. */
@@ -85,7 +102,11 @@ export class ClientJudge {
     const event = this.#store.event(modifiedIndex);
     const real = event?.node.key === key && event.node.value === value;
     const rule = 'plain reads tell what was written';
-    this.#verdicts.expect(real, rule, () => `${who} read ${key}=${value}, which was not written at index ${modifiedIndex}`);
+    this.#verdicts.expect(
+      real,
+      rule,
+      () => `${who} read ${key}=${value}, which was not written at index ${modifiedIndex}`,
+    );
   }
 
   /** True if the key was absent at `index` or at any time after it. */

@@ -33,7 +33,11 @@ export class StoreJudge {
     const see = (event: Event): void => {
       const ordered = event.storeIndex > last;
       const rule = 'watchers see each event once, in order';
-      this.#verdicts.expect(ordered, rule, () => `${id}: event ${event.storeIndex} came after event ${last}`);
+      this.#verdicts.expect(
+        ordered,
+        rule,
+        () => `${id}: event ${event.storeIndex} came after event ${last}`,
+      );
       last = event.storeIndex;
       this.#applied(id, event);
     };
@@ -100,7 +104,11 @@ export class StoreJudge {
         const first = this.#values.get(value);
         const rule = 'a request takes effect once';
         const once = first === undefined;
-        this.#verdicts.expect(once, rule, () => `${describe(event)} was applied at indexes ${first} and ${index}`);
+        this.#verdicts.expect(
+          once,
+          rule,
+          () => `${describe(event)} was applied at indexes ${first} and ${index}`,
+        );
         this.#values.set(value, index);
       }
       const changes = this.#changes.get(key);

@@ -36,7 +36,10 @@ export class ElectionStory {
       why,
     });
     if (preVote || request.transfer || request.term <= term || !inLease) return;
-    this.#once(from, `${this.#id} ignores the vote request of ${from} in term ${request.term}: ${why}`);
+    this.#once(
+      from,
+      `${this.#id} ignores the vote request of ${from} in term ${request.term}: ${why}`,
+    );
   }
 
   /** The requests and answers that the member sends. */

@@ -74,7 +74,8 @@ export async function checkCrashPoints(options: {
     for (const copy of copies.splice(0)) {
       copy.disk.crash();
       const refused = await recover(world, found, copy);
-      if (refused !== undefined) found.violation ??= `${copy.where}: the member failed to start with ${refused}`;
+      if (refused !== undefined)
+        found.violation ??= `${copy.where}: the member failed to start with ${refused}`;
     }
     onProgress(found.points);
   }

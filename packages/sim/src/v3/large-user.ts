@@ -73,7 +73,10 @@ export class LargeUser {
       const own = kvs.filter(({ key }) => key.startsWith(`${largeKeys.key}${part}`));
       const values = new Set(own.map(({ value }) => value));
       const isWhole = own.length === 0 || (own.length === this.#keys && values.size === 1);
-      this.#expectWhole(isWhole, `${own.length} keys with ${values.size} distinct values were listed`);
+      this.#expectWhole(
+        isWhole,
+        `${own.length} keys with ${values.size} distinct values were listed`,
+      );
     }
   }
 

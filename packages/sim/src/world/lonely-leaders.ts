@@ -31,7 +31,12 @@ export class LonelyLeaders {
       // Two time-outs until it counts, by a clock that may be slow.
       const late = loop.now - since > 3 * timeoutMs;
       const rule = 'a leader without a majority steps down';
-      verdicts.expect(!late, rule, () => `${machine.host} is still the leader, but has not heard from a majority since ${since} ms`);
+      verdicts.expect(
+        !late,
+        rule,
+        () =>
+          `${machine.host} is still the leader, but has not heard from a majority since ${since} ms`,
+      );
     }
   }
 

@@ -290,7 +290,10 @@ export class World implements Supervisor {
     // A removal that somebody had asked for before may only now have been committed.
     const isVoter = role === undefined || this.leader?.core?.voters.has(role.id) !== false;
     if (this.leader?.core?.term !== term && isVoter) {
-      throw new Violation('a leader stays', `the leader of term ${term} was deposed although no fault was active`);
+      throw new Violation(
+        'a leader stays',
+        `the leader of term ${term} was deposed although no fault was active`,
+      );
     }
     for (const { host, backend } of this.machines) {
       if (backend !== undefined) this.judge.store.compare(host, backend.store);
@@ -309,7 +312,8 @@ export class World implements Supervisor {
     );
     if (verdict.kind === 'linearizable') return;
     const rule = 'the history is linearizable';
-    if (verdict.kind === 'unknown') throw new Violation(rule, `the checker reached no verdict for ${verdict.key}`);
+    if (verdict.kind === 'unknown')
+      throw new Violation(rule, `the checker reached no verdict for ${verdict.key}`);
     const part = verdict.operations.map((operation) => JSON.stringify(operation)).join('\n');
     throw new Violation(rule, `${verdict.key}: ${verdict.reason}\n${part}`);
   }
@@ -342,9 +346,11 @@ export class World implements Supervisor {
       const machine = this.machines.find(({ role }) => role?.id === id);
       const core = machine?.core;
       if (core === undefined) return `${machine?.host ?? id} is down`;
-      if (core.term !== term || core.leader === undefined) return `${id} does not follow the current leader`;
+      if (core.term !== term || core.leader === undefined)
+        return `${id} does not follow the current leader`;
       const applied = machine?.backend?.raft.appliedIndex;
-      if (applied !== commit) return `${id} has applied index ${applied}; the commit index is ${commit}`;
+      if (applied !== commit)
+        return `${id} has applied index ${applied}; the commit index is ${commit}`;
     }
     return undefined;
   }
