@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parseCommand } from '../src/command/args.js';
-import { rowsOf } from '../src/command/table.js';
+import { rowsOf, withTable } from '../src/command/table.js';
 import { mutants } from '../src/index.js';
 import type { Mutant } from '../src/index.js';
 import { checkPlanted } from '../src/trial/plant.js';
@@ -26,6 +26,12 @@ describe('the planted bugs', () => {
     const readme = readFileSync(join(import.meta.dirname, '../README.md'), 'utf8');
 
     expect([...rowsOf(readme).keys()]).toEqual(mutants.map(({ name }) => name));
+  });
+
+  it('leave the README unchanged when --update has no new results', async () => {
+    const readme = readFileSync(join(import.meta.dirname, '../README.md'), 'utf8');
+
+    expect(await withTable(readme, [], mutants)).toBe(readme);
   });
 
   it('can be listed, all or those of a rule', () => {

@@ -1,5 +1,5 @@
 // The table of kills in the README. Rows of bugs that were not tried this time stay as they are.
-import { format } from 'prettier';
+import { format } from 'oxfmt';
 import type { Mutant } from '../catalogue/mutant.js';
 import type { Verdict } from '../trial/trial.js';
 
@@ -26,7 +26,9 @@ export async function withTable(
     ...kept,
   ];
   const text = `${readme.slice(0, from)}${begin}\n\n${sum(kept)}\n\n${table.join('\n')}\n\n${readme.slice(to)}`;
-  return format(text, { parser: 'markdown', printWidth: 100 });
+  const { code, errors } = await format('README.md', text, { printWidth: 100 });
+  if (errors[0] !== undefined) throw new Error(`cannot format the README: ${errors[0].message}`);
+  return code;
 }
 
 /** The rows that a README has, by the name of the bug. */

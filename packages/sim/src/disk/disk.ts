@@ -9,7 +9,13 @@ import { FileNode, FolderNode } from './disk-tree.js';
 import type { DamageKind, Node } from './disk-tree.js';
 
 export type OperationKind =
-  'create' | 'write' | 'sync' | 'rename' | 'remove' | 'mkdir' | 'syncDirectory';
+  | 'create'
+  | 'write'
+  | 'sync'
+  | 'rename'
+  | 'remove'
+  | 'mkdir'
+  | 'syncDirectory';
 
 export type Operation = { readonly kind: OperationKind; readonly path: string };
 
