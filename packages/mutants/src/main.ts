@@ -15,9 +15,11 @@ if (parsed.kind === 'command') {
   });
   process.exitCode = interrupted.signal.aborted ? 130 : code;
 } else if (parsed.kind === 'list') {
-  for (const { rule, name, does } of parsed.chosen) {
-    process.stdout.write(`${rule.padEnd(3)} ${name.padEnd(27)} ${does}\n`);
-  }
+  const lines = parsed.chosen.map(
+    ({ rule, name, does }) => `${rule.padEnd(3)} ${name.padEnd(27)} ${does}\n`,
+  );
+  // One write: `| head` closes the pipe, and a later write would fail with EPIPE.
+  process.stdout.write(lines.join(''));
 } else if (parsed.kind === 'help') {
   process.stdout.write(usage);
 } else {
