@@ -62,7 +62,7 @@ export class BackingStore {
     const { error } = result.failure;
     throw new DiscoveryServiceError(
       'E_DISCOVERY_STORE',
-      `the store at ${this.url} does not answer: ${errorMessage(error)}. Is it running?`,
+      `the store at ${this.url} is not responding: ${errorMessage(error)}. Is it running?`,
       { cause: error },
     );
   }
@@ -72,8 +72,8 @@ export class BackingStore {
     const answer = await this.exchange('GET', '').catch(() => undefined);
     if (answer === undefined || !isUnknownPath(answer)) return;
     const reason =
-      (await whyWithoutV2(this.#connections, this.url)) ?? 'it does not know the v2 API of etcd';
-    const message = `the store at ${this.url} cannot keep tokens: ${reason}`;
+      (await whyWithoutV2(this.#connections, this.url)) ?? 'it does not serve the etcd v2 API';
+    const message = `cannot save tokens in the store at ${this.url}: ${reason}`;
     throw new DiscoveryServiceError('E_DISCOVERY_STORE', message);
   }
 
@@ -102,7 +102,7 @@ export class BackingStore {
         response.off('close', onGone);
         if (!response.headersSent && !response.destroyed) {
           response.writeHead(503, { 'Content-Type': 'application/json' });
-          response.end('{"message":"the discovery store does not answer; try again"}');
+          response.end('{"message":"the discovery store is not responding; try again"}');
         }
         resolve(503);
       });

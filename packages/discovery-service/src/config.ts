@@ -29,15 +29,16 @@ export type ServiceConfig = {
 
 export const helpText = `usage: discovery-service [flags]
 
-  --addr, -a HOST:PORT  where to listen (DISC_ADDR, default :8087)
-  --etcd, -e URL        etcd that keeps the tokens (DISC_ETCD); default: a store of its own
-  --host, -h URL        address in what /new answers (DISC_HOST); default: where it listens
-  --data-dir DIR        where the own store lives (DISC_DATA_DIR, default discovery.data)
-  --token NAME=SIZE     issue a token of this name; may be given several times
-  --strict-compat       only 32-digit tokens, no checks of our own
-  --cert-file FILE --key-file FILE   serve TLS
-  --plain-addr HOST:PORT  where to listen without TLS besides
-  --help
+  --addr, -a HOST:PORT    address to listen on (DISC_ADDR, default :8087)
+  --etcd, -e URL          etcd in which tokens are stored (DISC_ETCD, default: a built-in store)
+  --host, -h URL          base of the URLs that /new returns (DISC_HOST, default: the listen address)
+  --data-dir DIR          data directory of the built-in store (DISC_DATA_DIR, default discovery.data)
+  --token NAME=SIZE       create a token with this name and cluster size; repeatable
+  --strict-compat         behave like the original service: only 32-digit tokens, no extra validation
+  --cert-file FILE        TLS certificate; requires --key-file
+  --key-file FILE         TLS key; requires --cert-file
+  --plain-addr HOST:PORT  additional address to listen on without TLS
+  --help                  show this help
 `;
 
 /** Throws DiscoveryServiceError E_DISCOVERY_FLAGS. Undefined: help was asked for. */
@@ -50,12 +51,12 @@ export function readServiceConfig(
   const addr = values.addr ?? environment['DISC_ADDR'] ?? ':8087';
   const { 'cert-file': certFile, 'key-file': keyFile } = values;
   if ((certFile === undefined) !== (keyFile === undefined)) {
-    throw bad('--cert-file and --key-file go together');
+    throw bad('--cert-file and --key-file must be used together');
   }
   const { 'plain-addr': plain } = values;
   if (plain !== undefined && certFile === undefined) {
     throw bad(
-      '--plain-addr is for a service whose --addr has TLS: give --cert-file and --key-file',
+      '--plain-addr requires TLS on --addr: set --cert-file and --key-file',
     );
   }
   const strict = values['strict-compat'] === true;
@@ -106,7 +107,7 @@ function readToken(text: string, strict: boolean): { name: string; size: number 
   const size = Number(match?.[2] ?? 0);
   if (match === null || !isToken(name, strict) || size < 1) {
     throw bad(
-      `--token ${text} is not NAME=SIZE (NAME of A-Z a-z 0-9 _ -, SIZE above 0; new, health and metrics are taken)`,
+      `--token ${text} is not NAME=SIZE (NAME may contain A-Z a-z 0-9 _ - and cannot be ` + 'new, health or metrics; SIZE must be above 0)',
     );
   }
   return { name, size };

@@ -112,7 +112,7 @@ export async function issueNamedToken(
   if (put.status !== 412) {
     throw new DiscoveryServiceError(
       'E_DISCOVERY_STORE',
-      `the store at ${store.url} did not take token ${token}: ${put.status} ${put.body.trim()}`,
+      `the store at ${store.url} rejected token ${token}: ${put.status} ${put.body.trim()}`,
     );
   }
   const known = parseNode((await store.exchange('GET', path)).body)?.value;
@@ -232,7 +232,7 @@ async function checkChange(
   if (!isMember || !isRegistration(value)) {
     return refuse(
       400,
-      'a registration is PUT /TOKEN/MEMBER-ID with value=NAME=PEER-URL[,NAME=PEER-URL]',
+      'to register, send PUT /TOKEN/MEMBER-ID with value=NAME=PEER-URL[,NAME=PEER-URL]',
     );
   }
   const kept = new URLSearchParams({ value });
@@ -244,7 +244,7 @@ async function checkChange(
 async function sendPage(store: BackingStore, token: string, reply: FastifyReply): Promise<void> {
   const size = await store.exchange('GET', `${registryPath}/${token}/_config/size`);
   if (size.status !== 200) {
-    const text = `<!doctype html><title>Unknown token</title><p>No token of this name was issued, or it has expired. Ask for one: <a href="/new?size=3">/new?size=3</a></p>`;
+    const text = '<!doctype html><title>Unknown token</title><p>This token does not exist or has ' + 'expired. Create a new one: <a href="/new?size=3">/new?size=3</a></p>';
     await reply.code(404).type('text/html; charset=utf-8').send(text);
     return;
   }

@@ -16,23 +16,22 @@ export function renderTokenPage(page: {
   ].join('\n');
   const state =
     missing === 0
-      ? 'Complete: every machine that comes now runs as a proxy (or exits, with ' +
-        '<code>--discovery-fallback=exit</code>).'
-      : `Waiting for ${missing} more. Machines that have registered wait for them.`;
+      ? 'The cluster is complete. Any further machine runs as a proxy (or exits, with ' + '<code>--discovery-fallback=exit</code>).'
+      : `Waiting for ${missing} more. The registered machines start when the cluster is complete.`;
   const lateNote =
     late.length === 0
       ? ''
-      : '<p>Late machines registered after the seats were taken; they run as proxies.</p>';
+      : '<p>Machines marked "late" registered after the cluster was complete; they run as ' + 'proxies.</p>';
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>Token ${escape(page.token)}</title></head>
 <body><h1>Token ${escape(page.token)}</h1>
-<p>Seats: ${seated.length} of ${page.size}. ${state}</p>
-<table border="1"><tr><th>seat</th><th>member id</th><th>name and peer URLs</th></tr>
+<p>Members: ${seated.length} of ${page.size}. ${state}</p>
+<table border="1"><tr><th>position</th><th>member ID</th><th>name and peer URLs</th></tr>
 ${rows}
 </table>
 ${lateNote}
-<p>A token serves one cluster once. A machine that lost its data cannot register again: remove the
-member from the running cluster and add it anew.</p>
+<p>A token can bootstrap only one cluster, once. A machine that lost its data cannot register again:
+remove the member from the running cluster, then add it as a new member.</p>
 </body></html>
 `;
 }

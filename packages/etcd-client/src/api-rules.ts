@@ -50,9 +50,9 @@ export function withoutV2(version: string): string | undefined {
   if (major < 3) return undefined;
   const cure =
     major > 3 || minor > 5
-      ? 'it has none any more: use 3.5 or older, started with --enable-v2'
+      ? 'this version no longer has it: use 3.5 or older, started with --enable-v2'
       : 'start it with --enable-v2';
-  return `etcd ${version} serves no v2 API here; ${cure}`;
+  return `etcd ${version} does not serve the v2 API; ${cure}`;
 }
 
 /**
@@ -73,8 +73,7 @@ export const v3Rules: ApiRules = {
     const version = await versionOf(connections, endpoint, signal);
     return version === undefined || !version.startsWith('2.')
       ? undefined
-      : 'it serves no v3 API: start it with --enable-v3. For a cluster that Corral has booted: ' +
-          'corral stop && corral up --enable-v3  (keeps its data; enableV3 in the test library)';
+      : 'it does not serve the v3 API: start it with --enable-v3. For a cluster that ' + 'Corral started, run: corral stop && corral up --enable-v3  (this keeps its data; ' + 'in the test library, set enableV3)';
   },
   isUntaken: isUntakenByV3,
   // 400 from etcd 3.6 on, 503 before.

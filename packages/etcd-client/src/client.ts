@@ -135,7 +135,7 @@ export class EtcdSender {
     const tried = attempts.map(({ endpoint, cause }) => `${endpoint} (${errorMessage(cause)})`);
     throw new ClientError(
       'E_NO_ENDPOINT',
-      `no endpoint took ${request.method} ${request.path}: ${tried.join(', ') || 'none given'}`,
+      `no endpoint accepted ${request.method} ${request.path}: ` + `${tried.join(', ') || 'none given'}`,
       { details: { tried, attempts, timedOut: deadline - this.clock.now() < timerSlackMs } },
     );
   }
@@ -209,8 +209,7 @@ function unknownOutcome(
 ): ClientError {
   return new ClientError(
     'E_UNKNOWN_OUTCOME',
-    `${request.method} ${request.path} was sent to ${endpoint} and no answer came: ` +
-      `${errorMessage(error)}. It may or may not have happened; read before you repeat it`,
+    `${request.method} ${request.path} was sent to ${endpoint}, but no response arrived: ` + `${errorMessage(error)}. It may or may not have been applied; check before ` + 'you retry',
     { cause: error, details: { endpoint } },
   );
 }
@@ -238,7 +237,7 @@ export async function askJson(
   const said = `${asked.method} ${asked.path}: ${answer.status} ${reason}`;
   const details = { status: answer.status, message: reason };
   if (idempotent || answer.status < 500) throw new ClientError(code, said, { details });
-  const cure = `. It may still happen; ${look} before you repeat it`;
+  const cure = `. The change may still be applied; ${look} before you retry`;
   throw new ClientError('E_UNKNOWN_OUTCOME', said + cure, { details });
 }
 
@@ -249,13 +248,13 @@ export function throwAnswer(answer: Answered, write: boolean): never {
     const code = write && answer.status >= 500 ? 'E_UNKNOWN_OUTCOME' : 'E_BAD_ANSWER';
     throw new ClientError(
       code,
-      `${answer.endpoint} answered ${answer.status}: ${answer.body.slice(0, 200)}`,
+      `${answer.endpoint} responded with status ${answer.status}: ${answer.body.slice(0, 200)}`,
     );
   }
   if (write && error.errorCode === 300) {
     throw new ClientError(
       'E_UNKNOWN_OUTCOME',
-      `${answer.endpoint} gave no result: ${error.cause}. The write may still happen`,
+      `${answer.endpoint} returned no result: ${error.cause}. The write may still be applied`,
       { details: { endpoint: answer.endpoint } },
     );
   }

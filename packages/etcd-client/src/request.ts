@@ -172,7 +172,7 @@ export class Connections implements Exchange {
         client = this.#request(endpoint, request, connection);
       } catch (error) {
         const why = error instanceof Error ? error.message : String(error);
-        fail('unusable', new Error(`${endpoint} cannot be asked: ${why}`));
+        fail('unusable', new Error(`cannot send a request to ${endpoint}: ${why}`));
         return;
       }
       let sent = false;
@@ -183,7 +183,7 @@ export class Connections implements Exchange {
       };
       const onAbort = (): void => end(signal?.reason);
       const timer = limit(timeoutMs, () =>
-        end(new Error(`no answer within ${Math.round(timeoutMs ?? 0)} ms`)),
+        end(new Error(`no response within ${Math.round(timeoutMs ?? 0)} ms`)),
       );
       const dial = limit(this.#dialTimeoutMs, () => end(new Error('dial timed out')));
       const done = (): void => {
@@ -234,7 +234,7 @@ export class Connections implements Exchange {
   #request(endpoint: string, request: HttpRequest, connection: 'kept' | 'new'): ClientRequest {
     const url = new URL(endpoint);
     if (url.protocol !== 'http:' && url.protocol !== 'https:') {
-      throw new Error('its URL starts with neither http:// nor https://');
+      throw new Error('its URL must start with http:// or https://');
     }
     const headers: Record<string, string | number> = { Host: url.host };
     if (this.#authorization !== undefined) headers['Authorization'] = this.#authorization;

@@ -71,7 +71,7 @@ export class Connection {
     try {
       this.#reader.read(chunk);
       if (this.#sender.unreadBytes > unreadBytesMax) {
-        throw new ConnectionError(http2Error.enhanceYourCalm, 'answers are not read');
+        throw new ConnectionError(http2Error.enhanceYourCalm, 'the client is not reading responses');
       }
     } catch (error) {
       this.#abort(error);
@@ -186,7 +186,7 @@ export class Connection {
       this.#streams.widen(id, more);
       return;
     }
-    if (more === 0) throw protocolError('WINDOW_UPDATE by nothing');
+    if (more === 0) throw protocolError('WINDOW_UPDATE with an increment of 0');
     this.#sender.window += more;
     if (this.#sender.window > windowMax) {
       throw new ConnectionError(http2Error.flowControl, 'too large a window');
@@ -195,9 +195,9 @@ export class Connection {
 
   #settings(flags: number, id: number, bytes: Buffer, begin: number, end: number): void {
     const isAck = (flags & frameFlag.ack) !== 0;
-    if (id !== 0) throw protocolError('SETTINGS of a stream');
+    if (id !== 0) throw protocolError('SETTINGS on a stream');
     if ((end - begin) % 6 !== 0 || (isAck && end > begin)) {
-      throw new ConnectionError(http2Error.frameSize, 'SETTINGS of a wrong size');
+      throw new ConnectionError(http2Error.frameSize, 'SETTINGS with an invalid size');
     }
     if (isAck) return;
     this.#guard.count('SETTINGS', 10);
@@ -221,7 +221,7 @@ export class Connection {
 
   #ping(flags: number, id: number, payload: Buffer): void {
     if (payload.length !== 8) throw new ConnectionError(http2Error.frameSize, 'PING');
-    if (id !== 0) throw protocolError('PING of a stream');
+    if (id !== 0) throw protocolError('PING on a stream');
     if ((flags & frameFlag.ack) !== 0) {
       if (this.#isDraining && payload.equals(drainPing)) this.#refuseLaterCalls();
       return;
@@ -267,6 +267,6 @@ export class Connection {
 
 function readNumber(bytes: Buffer, begin: number, end: number): number {
   if (end - begin !== 4)
-    throw new ConnectionError(http2Error.frameSize, 'a number of a wrong size');
+    throw new ConnectionError(http2Error.frameSize, 'a frame with an invalid size');
   return bytes.readUInt32BE(begin);
 }

@@ -34,7 +34,7 @@ export class FrameReader {
     if (!this.isOpen) {
       const length = Math.min(bytes.length, clientPreface.length);
       if (bytes.compare(clientPreface, 0, length, 0, length) !== 0) {
-        throw new ConnectionError(http2Error.protocol, 'no preface of HTTP/2');
+        throw new ConnectionError(http2Error.protocol, 'missing HTTP/2 connection preface');
       }
       if (length === clientPreface.length) {
         this.isOpen = true;

@@ -47,7 +47,7 @@ export class HeaderBlocks {
   continue(part: Buffer, isLast: boolean): { block: Buffer; endsStream: boolean } | undefined {
     const started = this.#started;
     if (started === undefined) {
-      throw new ConnectionError(http2Error.protocol, 'CONTINUATION of nothing');
+      throw new ConnectionError(http2Error.protocol, 'CONTINUATION without HEADERS');
     }
     started.parts.push(Buffer.from(part));
     started.bytes += part.length;

@@ -100,7 +100,7 @@ export class Streams implements StreamHost {
     const length = end - begin;
     this.#unreportedBytes += length;
     if (this.#unreportedBytes > connectionWindow) {
-      throw new ConnectionError(http2Error.flowControl, 'more data than the connection takes');
+      throw new ConnectionError(http2Error.flowControl, "the connection's flow-control window was exceeded");
     }
     if (this.#unreportedBytes >= connectionWindow / 2) {
       this.#send(numberFrame(frameType.windowUpdate, 0, this.#unreportedBytes));

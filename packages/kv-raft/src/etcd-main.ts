@@ -7,7 +7,7 @@ import { etcd } from './config/flags.js';
 import { runServer } from './server-main.js';
 
 const notHere: ReadonlyMap<string | undefined, string> = new Map([
-  ['gateway', 'give clients the URLs of all members, or put a TCP balancer before them'],
+  ['gateway', 'give clients the URLs of all members, or put a TCP load balancer in front of the members'],
   ['grpc-proxy', 'give clients the URLs of all members'],
 ]);
 
@@ -15,7 +15,7 @@ async function main(): Promise<void> {
   const [, , ...words] = process.argv;
   const instead = notHere.get(words[0]);
   if (instead !== undefined) {
-    process.stderr.write(`etcd ${words[0] ?? ''} is not here: ${instead}\n`);
+    process.stderr.write(`etcd ${words[0] ?? ''} is not supported: ${instead}\n`);
     process.exit(2);
   }
   const path = configFileOf(etcd, words, process.env);
@@ -28,7 +28,7 @@ async function load(path: string): Promise<ConfigFile> {
     const { parseConfigText, readConfigFile } = await import('./config/config-file.js');
     return readConfigFile(etcd, path, parseConfigText(text));
   } catch (error) {
-    process.stderr.write(`cannot read the settings in ${path}: ${errorMessage(error)}\n`);
+    process.stderr.write(`cannot read the configuration file ${path}: ${errorMessage(error)}\n`);
     process.exit(1);
   }
 }

@@ -164,7 +164,7 @@ export class MemberLife {
 
   async #look(): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure.error;
-    if (this.#isEnding) throw new Error('the member ends before it is ready');
+    if (this.#isEnding) throw new Error('the member stopped before it was ready');
     await this.#clock.sleep(lookMs);
   }
 

@@ -195,9 +195,9 @@ async function bindPeers(config: ServerConfig, tls: TlsFiles): Promise<Server[]>
 
 const listenRefusals: ReadonlyMap<string, string> = new Map([
   ['EADDRINUSE', 'bind: address already in use. Stop the process that listens there'],
-  ['EADDRNOTAVAIL', 'bind: cannot assign requested address. Give this machine the address'],
-  ['EACCES', 'bind: permission denied. Give the process the right to use the port'],
-  ['ENOTFOUND', 'lookup: no such host. Make the name known'],
+  ['EADDRNOTAVAIL', 'bind: cannot assign requested address. Assign the address to this machine'],
+  ['EACCES', 'bind: permission denied. Allow the process to bind this port'],
+  ['ENOTFOUND', 'lookup: no such host. Make the host name resolvable'],
 ]);
 
 function listenError(error: unknown, urls: readonly string[], flag: string): ServerError {

@@ -64,8 +64,7 @@ function explainRemoval(
   });
   if (isEtcdData(config)) {
     logger.error(
-      `start a new member with another data-dir: ${config.dataDir} holds the data of a real etcd, ` +
-        'which would be taken over again',
+      `use a different data-dir for a new member: ${config.dataDir} contains the data of ` + 'a real etcd, which would be imported again',
     );
   }
 }

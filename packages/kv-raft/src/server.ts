@@ -183,7 +183,7 @@ async function serve(
   // A member that ends says so by other ways, too.
   ready.catch(() => undefined);
   if (!startsAlone || !(await life.staysAlone(electionMs))) return ready;
-  const what = servesAlone ? 'serves without a leader' : 'clients wait for a quorum';
+  const what = servesAlone ? 'serving clients without a leader' : 'clients must wait for a quorum';
   logger.warn(`${what}: too few members are connected`, { clientUrls });
 }
 
@@ -198,7 +198,7 @@ function folderOf(options: Options, metrics: MemberMetrics): DataDirOptions {
 function warnIgnored({ config, logger }: StartOptions): void {
   DiscoveryState.warnIgnored(config, logger);
   if (config.initialData !== undefined) {
-    logger.info('-initial-data is not read: this member has data');
+    logger.info('-initial-data is ignored: this member already has data');
   }
 }
 

@@ -65,7 +65,7 @@ export function judgeSetting(name: string, value: string, store: StoreKind): Jud
   const wanted = value === '' ? undefined : wantedFor(flag, value);
   if (wanted !== undefined) return { kind: 'wrong', wanted };
   if (store === 'etcd') {
-    return isOfEtcd(flag) ? { kind: 'counts' } : { kind: 'idle', why: "it is Corral's own" };
+    return isOfEtcd(flag) ? { kind: 'counts' } : { kind: 'idle', why: 'real etcd does not have this setting' };
   }
   if (name === 'enable-v2' && parseGoBoolean(value) === false) {
     return { kind: 'idle', why: 'the members of a cluster always serve the v2 API' };
@@ -105,11 +105,11 @@ export function contradictionIn(variables: ReadonlyMap<string, string>): string 
 function wantedFor({ kind, choices = [] }: Flag, value: string): string | undefined {
   switch (kind) {
     case 'number':
-      return parseGoUnsigned(value) === undefined ? 'a whole number from 0 on' : undefined;
+      return parseGoUnsigned(value) === undefined ? 'a non-negative integer' : undefined;
     case 'integer':
-      return parseGoInteger(value) === undefined ? 'a whole number' : undefined;
+      return parseGoInteger(value) === undefined ? 'an integer' : undefined;
     case 'duration':
-      return parseGoDuration(value) === undefined ? 'a time such as 5s or 1h30m' : undefined;
+      return parseGoDuration(value) === undefined ? 'a duration such as 5s or 1h30m' : undefined;
     case 'boolean':
       return parseGoBoolean(value) === undefined ? 'true or false' : undefined;
     case 'choice':
@@ -125,8 +125,8 @@ function wantedFor({ kind, choices = [] }: Flag, value: string): string | undefi
 function wantedFeatures(text: string): string | undefined {
   try {
     const useless = changedFeatures(text).find(({ missing }) => missing !== undefined);
-    return useless && `without ${useless.name}: ${useless.missing ?? ''}`;
+    return useless && `a list without ${useless.name}: ${useless.missing ?? ''}`;
   } catch {
-    return `NAME=true with ${featureNames}`;
+    return `NAME=true or NAME=false, where NAME is one of ${featureNames}`;
   }
 }

@@ -81,7 +81,7 @@ export class AnswerReader {
     const all = this.#begun.length === 0 ? bytes : Buffer.concat([this.#begun, bytes]);
     const end = all.indexOf(headEnd);
     if (end < 0) {
-      if (all.length > headBytesMax) throw malformed('its head does not end');
+      if (all.length > headBytesMax) throw malformed('its headers are too long');
       this.#begun = all;
       return { head: undefined, body: noBytes, isOver: false };
     }
@@ -109,12 +109,12 @@ export class AnswerReader {
   #readHead(text: string): AnswerHead {
     const [first = '', ...lines] = text.split('\r\n');
     const [, version, code = ''] = statusLine.exec(first) ?? [];
-    if (version === undefined) throw malformed('it begins with no status that can be passed on');
+    if (version === undefined) throw malformed('its status line is invalid or unsupported');
     let kept = '';
     const own = new Map<string, string>();
     for (const line of lines) {
       const name = headerLine.exec(line)?.[1]?.toLowerCase();
-      if (name === undefined) throw malformed('a header is none');
+      if (name === undefined) throw malformed('a header is malformed');
       const isOwn = hopByHop.has(name);
       if (!isOwn) kept += `${line}\r\n`;
       if (!isOwn && name !== 'content-length') continue;
@@ -132,10 +132,10 @@ export class AnswerReader {
   #findEnd(status: number, length: string | undefined, coding: string | undefined): void {
     if (!this.#hasBody || status === 204 || status === 304) return;
     if (coding !== undefined) {
-      if (coding.toLowerCase() !== 'chunked' || length !== undefined) throw malformed('its coding');
+      if (coding.toLowerCase() !== 'chunked' || length !== undefined) throw malformed('its Transfer-Encoding is unsupported');
       this.#chunks = new Chunks();
     } else if (length !== undefined) {
-      if (!/^\d{1,15}$/.test(length)) throw malformed('its length is no number');
+      if (!/^\d{1,15}$/.test(length)) throw malformed('its Content-Length is not a number');
       this.#left = Number(length);
     } else {
       this.#left = Infinity;
@@ -166,12 +166,12 @@ class Chunks {
       }
       const lineEnd = bytes.indexOf(lineFeed, at) + 1;
       this.#line += bytes.toString('latin1', at, lineEnd === 0 ? bytes.length : lineEnd);
-      if (this.#line.length > headBytesMax) throw malformed('a line of it does not end');
+      if (this.#line.length > headBytesMax) throw malformed('a line is too long');
       if (lineEnd === 0) break;
       at = lineEnd;
       const line = this.#line;
       this.#line = '';
-      if (!line.endsWith('\r\n')) throw malformed('a line of it has another end');
+      if (!line.endsWith('\r\n')) throw malformed('a line does not end with CRLF');
       if (this.#takes(line.slice(0, -2))) end = at;
     }
     const [first = noBytes] = pieces;
@@ -182,7 +182,7 @@ class Chunks {
   #takes(line: string): boolean {
     if (this.#next === 'trailer') return line === '';
     if (this.#next === 'end') {
-      if (line !== '') throw malformed('a chunk is longer than it said');
+      if (line !== '') throw malformed('a chunk is longer than its declared size');
       this.#next = 'size';
       return false;
     }
@@ -213,5 +213,5 @@ function without(lines: string, named: readonly string[]): string {
 }
 
 function malformed(why: string): AnswerError {
-  return new AnswerError('E_PROXY_ANSWER', `the answer cannot be passed on: ${why}`);
+  return new AnswerError('E_PROXY_ANSWER', `cannot forward the response: ${why}`);
 }

@@ -49,7 +49,7 @@ const memberFlags = (
   name,
   kind,
   fallback: '',
-  help: 'as in etcd2',
+  help: 'accepted for compatibility with etcd2',
   group: 'member',
   idle: 'only members use it',
 }));
@@ -60,19 +60,19 @@ export const etcdProxy: Program = {
   defaults: '2.3',
   flags: [
     ...group('clustering', [
-      ['initial-cluster', 'text', '', 'peer URLs of the members as NAME=URL, comma separated'],
+      ['initial-cluster', 'text', '', 'peer URLs of the members, as a comma-separated list of NAME=URL'],
       [
         'discovery',
         'text',
         '',
-        'discovery URL of the cluster; waits until the cluster is complete',
+        'discovery URL of the cluster; the proxy waits until all members have registered',
       ],
       ['discovery-proxy', 'text', '', 'HTTP proxy for the discovery service'],
-      ['discovery-srv', 'text', '', 'DNS domain whose SRV records are the members'],
+      ['discovery-srv', 'text', '', 'DNS domain whose SRV records list the members'],
     ]),
     ...proxyFlags.map((flag) =>
       flag.name === 'proxy'
-        ? { ...flag, fallback: 'on', help: 'readonly or on', choices: ['readonly', 'on'] }
+        ? { ...flag, fallback: 'on', help: 'proxy mode: readonly or on', choices: ['readonly', 'on'] }
         : flag,
     ),
     ...group('proxy', [
@@ -80,25 +80,25 @@ export const etcdProxy: Program = {
         'listen-client-urls',
         'urls',
         'http://localhost:2379,http://localhost:4001',
-        'URLs to listen on for clients',
+        'URLs to listen on for client traffic',
       ],
-      ['data-dir', 'text', '', 'directory that remembers the members (default NAME.etcd)'],
-      ['name', 'text', 'default', 'names the default data directory'],
+      ['data-dir', 'text', '', 'directory in which the member list is saved (default NAME.etcd)'],
+      ['name', 'text', 'default', 'name used for the default data directory'],
     ]),
     ...group('security', [
-      ['cert-file', 'text', '', 'certificate for clients'],
-      ['key-file', 'text', '', 'key for clients'],
+      ['cert-file', 'text', '', 'TLS certificate file for client connections'],
+      ['key-file', 'text', '', 'TLS key file for client connections'],
       ['client-cert-auth', 'boolean', 'false', 'require client certificates'],
-      ['trusted-ca-file', 'text', '', 'CA of client certificates'],
-      ['ca-file', 'text', '', 'deprecated: trusted-ca-file and client-cert-auth in one'],
-      ['peer-cert-file', 'text', '', 'certificate to present to members'],
-      ['peer-key-file', 'text', '', 'key of that certificate'],
-      ['peer-trusted-ca-file', 'text', '', 'CA of member certificates'],
-      ['peer-ca-file', 'text', '', 'deprecated: peer-trusted-ca-file'],
+      ['trusted-ca-file', 'text', '', 'CA file for verifying client certificates'],
+      ['ca-file', 'text', '', 'deprecated: sets both trusted-ca-file and client-cert-auth'],
+      ['peer-cert-file', 'text', '', 'client certificate file for connections to members'],
+      ['peer-key-file', 'text', '', 'key file for peer-cert-file'],
+      ['peer-trusted-ca-file', 'text', '', 'CA file for verifying member certificates'],
+      ['peer-ca-file', 'text', '', 'deprecated: same as peer-trusted-ca-file'],
     ]),
     ...group('logging', [
       ['debug', 'boolean', 'false', 'log at debug level'],
-      ['log-package-levels', 'text', '', 'levels by package: etcdmain=WARNING'],
+      ['log-package-levels', 'text', '', 'log level for each package, such as etcdmain=WARNING'],
     ]),
     ...memberFlags,
     ...group('version', [['version', 'boolean', 'false', 'print the version and exit']]),
@@ -149,13 +149,13 @@ function checkStart({ dataDir, initialCluster, discovery, discoverySrv }: ProxyC
   if (existsSync(join(dataDir, 'member'))) {
     throw new Refused(
       1,
-      `${dataDir} is the data directory of a member. Give the proxy another -data-dir`,
+      `${dataDir} is the data directory of a member. Use a different -data-dir for the proxy`,
     );
   }
   const hasCluster = initialCluster.size > 0 || (discovery ?? discoverySrv) !== undefined;
   if (hasCluster || existsSync(peersFile(dataDir))) return;
   throw new Refused(
     1,
-    'no cluster to forward to. Set one of -initial-cluster NAME=http://HOST:2380, -discovery URL and -discovery-srv DOMAIN',
+    'no cluster to forward to. Set one of -initial-cluster NAME=http://HOST:2380, ' + '-discovery URL or -discovery-srv DOMAIN',
   );
 }

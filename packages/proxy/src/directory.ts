@@ -77,13 +77,13 @@ export class Directory {
     if (signal.aborted) return;
     if (cluster === undefined) {
       if (endpoints.size === 0) {
-        logger.warn('proxy: no member could be asked for the members', { peers: this.#peerUrls });
+        logger.warn('proxy: could not fetch the member list from any member', { peers: this.#peerUrls });
       }
       return;
     }
     this.#clusterId ??= cluster.clusterId;
     if (this.#clusterId !== cluster.clusterId) {
-      logger.error('proxy: the peers belong to another cluster now; keeping the last members', {
+      logger.error('proxy: the peers now belong to another cluster; keeping the last known members', {
         was: this.#clusterId,
         is: cluster.clusterId,
       });
@@ -102,14 +102,14 @@ export class Directory {
       this.#remember(peerUrls);
     } catch (error) {
       // The members are known all the same; the next change is written again.
-      logger.error('proxy: cannot remember the peers', { error: errorMessage(error) });
+      logger.error('proxy: cannot save the peer list', { error: errorMessage(error) });
     }
   }
 
   #isUsable(url: string): boolean {
     const { isOwn, logger } = this.#options;
     if (!/^https?:\/\/[^/]/.test(url)) {
-      logger.warn('proxy: a member advertises what this proxy cannot dial', { url });
+      logger.warn('proxy: a member advertises a URL that this proxy cannot dial', { url });
       return false;
     }
     if (!isOwn(url)) return true;
@@ -164,13 +164,12 @@ export class Directory {
       const parsed: unknown = JSON.parse(decodeText(readFileSync(this.#file)));
       const fields = Object.entries((parsed ?? {}) as Readonly<Record<string, unknown>>);
       const urls = fields.find(([name]) => name.toLowerCase() === 'peerurls')?.[1];
-      if (!Array.isArray(urls)) throw new Error('no PeerURLs in it');
+      if (!Array.isArray(urls)) throw new Error('it has no PeerURLs');
       return urls.length === 0 ? undefined : urls.map(String);
     } catch (error) {
       throw new ProxyError(
         'E_PROXY_DATA',
-        `cannot read ${this.#file}: ${errorMessage(error)}. Delete it: the peers are then taken ` +
-          'from --initial-cluster or --discovery',
+        `cannot read ${this.#file}: ${errorMessage(error)}. Delete the file to use the ` + 'peers from --initial-cluster or --discovery',
         { cause: error },
       );
     }

@@ -2,7 +2,7 @@
 import type { Flag, Settings } from '@corral/server-kit';
 
 function milliseconds(name: string, fallback: string, help: string): Flag {
-  return { name, kind: 'number', fallback, help: `milliseconds ${help}`, group: 'proxy' };
+  return { name, kind: 'number', fallback, help, group: 'proxy' };
 }
 
 export const proxyFlags: readonly Flag[] = [
@@ -10,15 +10,15 @@ export const proxyFlags: readonly Flag[] = [
     name: 'proxy',
     kind: 'choice',
     fallback: 'off',
-    help: 'off, readonly or on',
+    help: 'proxy mode: off, readonly or on',
     choices: ['off', 'readonly', 'on'],
     group: 'proxy',
   },
-  milliseconds('proxy-failure-wait', '5000', 'a failed endpoint is left out'),
-  milliseconds('proxy-refresh-interval', '30000', 'between refreshes of the endpoints'),
-  milliseconds('proxy-dial-timeout', '1000', 'to connect (0 = none)'),
-  milliseconds('proxy-write-timeout', '5000', 'to write (0 = none)'),
-  milliseconds('proxy-read-timeout', '0', 'to read (0 = none; ends watches)'),
+  milliseconds('proxy-failure-wait', '5000', 'milliseconds for which a failed endpoint is skipped'),
+  milliseconds('proxy-refresh-interval', '30000', 'milliseconds between refreshes of the endpoint list'),
+  milliseconds('proxy-dial-timeout', '1000', 'dial timeout in milliseconds (0 = none)'),
+  milliseconds('proxy-write-timeout', '5000', 'write timeout in milliseconds (0 = none)'),
+  milliseconds('proxy-read-timeout', '0', 'read timeout in milliseconds (0 = none); it also closes watches'),
 ];
 
 export type ProxySettings = ReturnType<typeof readProxy>;

@@ -49,7 +49,7 @@ export async function forward(
   const { endpoints, clock, logger, members, metrics, probes } = options;
   const startedAt = clock.now();
   if ((request.headers.via ?? '').includes(options.mark)) {
-    refuse(client, 502, 'proxy: this request has come round to the proxy it came from');
+    refuse(client, 502, 'proxy: forwarding loop: this request has already passed through this proxy');
     return;
   }
   const isShared = isPlainRead(request);
@@ -108,7 +108,7 @@ const refusals = {
   nobody: 'proxy: zero endpoints currently available',
   noAnswer: (tried: number): string => `proxy: unable to get response from ${tried} endpoint(s)`,
   unknown: (tried: number): string =>
-    `${refusals.noAnswer(tried)}: the outcome of this write is unknown, so it was not repeated`,
+    `${refusals.noAnswer(tried)}: the outcome of this write is unknown, so it was not retried`,
 };
 
 type Exchange = {
@@ -140,7 +140,7 @@ function tryEndpoint(exchange: Exchange, member: MemberConnection): Promise<Atte
     const limit =
       limitMs === undefined
         ? undefined
-        : clock.setTimer(limitMs, () => member.leave(asker, `no answer within ${limitMs} ms`));
+        : clock.setTimer(limitMs, () => member.leave(asker, `no response within ${limitMs} ms`));
     // Nobody waits for the answer any more.
     client.onGone = () => member.leave(asker, 'the client closed the request prematurely');
     const goOn = (): void => member.resume();

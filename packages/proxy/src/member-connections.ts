@@ -85,7 +85,7 @@ export class MemberConnections {
   close(): void {
     this.#isClosed = true;
     for (const idle of this.#idle.values()) {
-      for (const connection of [...idle]) connection.end('this proxy stops');
+      for (const connection of [...idle]) connection.end('this proxy is shutting down');
     }
   }
 }
@@ -202,7 +202,7 @@ export class MemberConnection {
     for (let rest = bytes; rest.length > 0 && !this.#socket.destroyed;) {
       const asked = this.#asked[0];
       if (asked === undefined) {
-        this.end('it has sent what nobody asked for');
+        this.end('the member sent unsolicited data');
         return;
       }
       let piece: Piece;
@@ -220,7 +220,7 @@ export class MemberConnection {
     if (isOver || this.#asked.length < 2) return;
     this.#patience ??= this.#all.options.clock.setTimer(patienceMs, () => {
       for (const { asker } of this.#asked.slice(1)) {
-        if (asker !== undefined) this.leave(asker, 'another answer takes long', true);
+        if (asker !== undefined) this.leave(asker, 'an earlier response on the connection is slow', true);
       }
     });
   };
@@ -248,7 +248,7 @@ export class MemberConnection {
       this.#hasAnswered = true;
       this.#asked.shift()?.asker?.onPiece({ head: undefined, body: Buffer.alloc(0), isOver: true });
     }
-    const reason = this.#ended ?? this.#error ?? 'the connection was closed without an answer';
+    const reason = this.#ended ?? this.#error ?? 'the connection was closed without a response';
     const isStale = this.#hasAnswered && this.#ended === undefined;
     for (const { asker } of this.#asked.splice(0)) asker?.onGone(reason, isStale);
   }

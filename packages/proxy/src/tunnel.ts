@@ -44,7 +44,7 @@ export async function joinToMember(
       continue;
     }
     const greeting = clock.setTimer(greetingMs, () => {
-      markFailed(options, line, { url, reason: `no answer within ${greetingMs} ms` });
+      markFailed(options, line, { url, reason: `no response within ${greetingMs} ms` });
       member.destroy();
     });
     for (const event of ['data', 'close']) member.once(event, () => greeting.cancel());

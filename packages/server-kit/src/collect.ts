@@ -68,7 +68,7 @@ export function collect(
   const notices =
     file === undefined
       ? addEnvironment(program, environment, raw, warnings)
-      : [`the settings are those of ${file.path}; other flags and variables do not count`];
+      : [`using the configuration file ${file.path}; other flags and environment variables ` + 'are ignored'];
   const given = new Map<string, Given>();
   const todays = todaysNames(program);
   for (const [name, one] of raw) {
@@ -78,7 +78,7 @@ export function collect(
         const both = `cannot set --${name} and --${today} at the same time`;
         throw new Refused(1, `${both}, please use --${today} only`);
       }
-      warnings.push(`--${name} is a name of etcd 3.5, and gone in 3.7: use --${today}`);
+      warnings.push(`--${name} is the etcd 3.5 name, and was removed in 3.7: use --${today}`);
       given.set(today, one);
       continue;
     }
@@ -258,7 +258,7 @@ function checkLegacyAddress(program: Program, { value, where }: Given): void {
         : /^\d{1,5}$/.test(port)
           ? undefined
           : `strconv.ParseInt: parsing "${port}": invalid syntax`;
-  if (why !== undefined) throw badValue(program, { value, where }, `${why} (ip:port is wanted)`);
+  if (why !== undefined) throw badValue(program, { value, where }, `${why} (expected ip:port)`);
 }
 
 function badValue(program: Program, { value, where }: Given, why: string): Refused {
@@ -300,7 +300,7 @@ function checkValue(program: Program, flag: Flag, given: Given): void {
       break;
     case 'duration':
       if (parseGoDuration(value) === undefined) {
-        throw fail(`time: invalid duration "${value}" (write 5s or 1h30m)`);
+        throw fail(`time: invalid duration "${value}" (use a value such as 5s or 1h30m)`);
       }
       break;
     case 'boolean':

@@ -172,8 +172,8 @@ class DiscoveryClient {
     try {
       const answer = await this.#exchange({ method: 'GET', url, timeoutMs: waitTimeoutMs });
       // Whoever looks again at once, however often, must not be the one that keeps the service busy.
-      if (answer.status !== 200) throw new Error(`it answered ${answer.status} to a wait`);
-      if (answer.etcdIndex === 0) throw new Error('its answer has no X-Etcd-Index');
+      if (answer.status !== 200) throw new Error(`it responded to a watch with status ${answer.status}`);
+      if (answer.etcdIndex === 0) throw new Error('its response has no X-Etcd-Index header');
     } catch (error) {
       await this.#pause('waiting for other nodes', error);
     }
@@ -196,7 +196,7 @@ class DiscoveryClient {
       try {
         const answer = await this.#exchange(request);
         if (answer.status < 500) return answer;
-        throw new Error(`the discovery service answered ${answer.status}`);
+        throw new Error(`the discovery service responded with status ${answer.status}`);
       } catch (error) {
         if (error instanceof BootstrapError) throw error;
         this.#retried = true;
@@ -233,7 +233,7 @@ class DiscoveryClient {
     const parsed = parseAnswer(answer.body);
     if (parsed === undefined) {
       const why = isUnknownPath(answer)
-        ? ': it does not know this path; etcd 3.4 and 3.5 need --enable-v2'
+        ? ': the path was not found; etcd 3.4 and 3.5 need --enable-v2'
         : '';
       throw this.#fatal(`discovery: bad discovery endpoint${why}`);
     }
@@ -287,7 +287,7 @@ function parseSize(answer: EtcdAnswer): number {
   if (size > 0) return size;
   throw new BootstrapError(
     'E_DISCOVERY',
-    `failed to join discovery cluster (discovery: size key is bad): "${text}" is no cluster size`,
+    `failed to join discovery cluster (discovery: size key is bad): "${text}" is not a ` + 'cluster size',
   );
 }
 

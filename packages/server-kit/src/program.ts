@@ -60,7 +60,7 @@ export function usageText({ name }: Program): string {
        show the version
 
        ${name} -h | --help
-       show what every flag means`;
+       show all flags`;
 }
 
 /** Every flag with its default and meaning. */

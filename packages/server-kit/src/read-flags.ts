@@ -60,8 +60,8 @@ function findIdle({ flags }: Program, values: ReadonlyMap<string, string>): read
     const isDefault =
       kind === 'boolean' ? parseGoBoolean(value) === parseGoBoolean(fallback) : value === fallback;
     if (isDefault) return [];
-    if (missing === undefined) return [`-${name}=${value} changes nothing: ${idle ?? ''}`];
-    const hint = `Leave out -${name} and the variable ${variableOf(name)}`;
-    throw new Refused(1, `-${name}=${value} cannot be used: ${missing}. ${hint}`);
+    if (missing === undefined) return [`-${name}=${value} has no effect: ${idle ?? ''}`];
+    const hint = `Remove -${name}, and unset ${variableOf(name)}`;
+    throw new Refused(1, `-${name}=${value} is not supported: ${missing}. ${hint}`);
   });
 }

@@ -100,7 +100,7 @@ export class ServerProcess {
     readonly explain: () => void;
   }): void {
     if (this.signal.aborted) return;
-    this.#stopping.abort(new Error('the server stops'));
+    this.#stopping.abort(new Error('the server is shutting down'));
     systemClock.setTimer(how.delayMs, () => {
       how.explain();
       void this.#stop().then(() => this.#end(how.code));
@@ -109,7 +109,7 @@ export class ServerProcess {
 
   #onSignal(signal: NodeJS.Signals): void {
     if (this.signal.aborted) return;
-    this.#stopping.abort(new Error('the server stops'));
+    this.#stopping.abort(new Error('the server is shutting down'));
     const name = signal === 'SIGINT' ? 'interrupt' : 'terminated';
     this.#logger.info(`received ${name} signal, shutting down...`);
     const die = (): void => {
@@ -157,7 +157,7 @@ function openLog(path: string): number {
   try {
     return openSync(path, 'a', 0o600);
   } catch (error) {
-    process.stderr.write(`cannot write the log that -log-outputs names: ${errorMessage(error)}\n`);
+    process.stderr.write(`cannot open the log file in -log-outputs: ${errorMessage(error)}\n`);
     process.exit(1);
   }
 }

@@ -104,7 +104,7 @@ export function readListening(
 function checkBindUrls(urls: readonly PlainUrl[]): void {
   const wrong = urls.find((url) => !isBindable(url));
   if (wrong === undefined) return;
-  throw verifying(`expected IP in URL for binding (${wrong}). Write an address, or localhost`);
+  throw verifying(`expected IP in URL for binding (${wrong}). Use an IP address or localhost`);
 }
 
 /** Words of zap; without one it is info. */
@@ -117,7 +117,7 @@ function outputsOf(text: string): readonly string[] {
   const usual = ['', 'default', 'systemd/journal'];
   const words = text.split(',');
   if (words.length > 1 && words.includes('default')) {
-    throw verifying('multi logoutput for "default" is not supported yet. Write stderr');
+    throw verifying('multi logoutput for "default" is not supported yet. Use stderr instead');
   }
   const outputs = words.map((one) => (usual.includes(one) ? 'stderr' : one));
   return [...new Set(outputs)];
@@ -147,7 +147,7 @@ export function checkBootstrapFlags(
   }
   if (discovery !== undefined && !isHttpUrl(discovery)) {
     throw verifying(
-      `-discovery=${discovery} is not a URL to ask: it has to be http://HOST[:PORT]/TOKEN or https`,
+      `-discovery=${discovery} is not a valid discovery URL: expected ` + 'http://HOST[:PORT]/TOKEN, or the same with https',
     );
   }
 }

@@ -74,8 +74,7 @@ export async function srvCluster(options: SrvOptions): Promise<Map<string, Plain
     for (const failure of failures) logger.warn(failure);
     throw new BootstrapError(
       'E_DISCOVERY',
-      `error setting up initial cluster: ${failures.join(', ')}. Publish one of the two for ` +
-        `${domain}, or name the members with -initial-cluster`,
+      `error setting up initial cluster: ${failures.join(', ')}. Publish one of these ` + `SRV records for ${domain}, or list the members with -initial-cluster`,
       { details: { domain } },
     );
   }
@@ -111,9 +110,7 @@ async function ownAddress(url: PlainUrl, names: Names): Promise<string> {
   } catch (error) {
     throw new BootstrapError(
       'E_DISCOVERY',
-      `error setting up initial cluster: couldn't resolve host ${host}:${port} during SRV ` +
-        `discovery: ${errorMessage(error)}. Give -initial-advertise-peer-urls a name that the DNS ` +
-        'knows, or an address',
+      `error setting up initial cluster: couldn't resolve host ${host}:${port} during ` + `SRV discovery: ${errorMessage(error)}. Use a resolvable host name or an IP ` + 'address in -initial-advertise-peer-urls',
       { cause: error, details: { url } },
     );
   }
@@ -142,7 +139,7 @@ export function systemNames(servers?: readonly string[]): Names {
       if (isIP(host) !== 0) return host;
       if (servers === undefined) return (await lookup(host, { verbatim: false })).address;
       const [first] = await resolver.resolve4(host);
-      if (first === undefined) throw new Error(`no address of ${host}`);
+      if (first === undefined) throw new Error(`no address found for ${host}`);
       return first;
     },
   };

@@ -19,8 +19,7 @@ export function readTls(side: TlsSide, text: (flag: string) => string): TlsFileN
     const given = `key: ${keyFile ?? ''}, cert: ${certFile ?? ''}`;
     throw new Refused(
       1,
-      `KeyFile and CertFile must both be present[${given}]. Give both -${prefix}cert-file and ` +
-        `-${prefix}key-file, or neither`,
+      `KeyFile and CertFile must both be present[${given}]. Set both -${prefix}cert-file ` + `and -${prefix}key-file, or neither`,
     );
   }
   const oldCa = optional('ca-file');
@@ -64,7 +63,7 @@ function readProtocol(text: (flag: string) => string): TlsProtocol | undefined {
 function openSslName(name: string): string {
   const [found, exchange, bits, mode, hash, other] = olderSuite.exec(name) ?? [];
   if (found === undefined) {
-    throw new Refused(1, `unexpected TLS cipher suite "${name}". Leave it out of -cipher-suites`);
+    throw new Refused(1, `unexpected TLS cipher suite "${name}". Remove it from -cipher-suites`);
   }
   const cipher = bits === undefined ? [other] : [`AES${bits}`, mode, hash];
   const parts = [exchange, ...cipher].filter((part) => part !== undefined);
@@ -101,8 +100,7 @@ export function warnOfPublicCas(side: TlsSide, files: TlsFileNames): string[] {
   if (!files.clientCertAuth || files.caFiles.length > 0 || files.certFile === undefined) return [];
   const prefix = side === 'peer' ? 'peer-' : '';
   return [
-    `-${prefix}client-cert-auth without -${prefix}trusted-ca-file lets in everybody whose ` +
-      'certificate is signed by any public CA. Give the file of your own CA.',
+    `-${prefix}client-cert-auth without -${prefix}trusted-ca-file accepts any ` + 'certificate that is signed by a public CA. Specify your own CA file.',
   ];
 }
 
@@ -120,8 +118,7 @@ export function checkListenUrls(
     if (secure && files.certFile === undefined && !makesOwn) {
       throw new Refused(
         1,
-        `cannot listen on TLS for ${url}: KeyFile and CertFile are not presented. Give ` +
-          `-${prefix}cert-file and -${prefix}key-file, or an http URL`,
+        `cannot listen on TLS for ${url}: KeyFile and CertFile are not presented. Set ` + `-${prefix}cert-file and -${prefix}key-file, or use an http URL`,
       );
     }
     if (secure) continue;

@@ -168,7 +168,7 @@ export class ByteReader {
 
   #take(count: number): number {
     const start = this.#at;
-    if (count > this.#bytes.length - start) return this.#fail('a record is cut off');
+    if (count > this.#bytes.length - start) return this.#fail('a record is truncated');
     this.#at += count;
     return start;
   }

@@ -51,7 +51,7 @@ function addNode(tree: Tree, node: PlainNode): void {
   const parent = tree.find(parentPath(path));
   if (there !== undefined || parent?.children === undefined) {
     throw new RangeError(
-      there === undefined ? `${path} is in no directory` : `${path} comes twice`,
+      there === undefined ? `${path} has no parent directory` : `${path} appears twice`,
     );
   }
   tree.fill(tree.add(parent, lastName(path), node.value, node.createdIndex), node);

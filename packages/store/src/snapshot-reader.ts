@@ -41,21 +41,21 @@ export function* readSnapshot(
 ): Generator<undefined, StoreContent> {
   const source = new ChunkSource(chunks);
   const start = source.take(preamble.length);
-  if (start === undefined) return damaged('it ends within its first bytes');
+  if (start === undefined) return damaged('it is truncated within its header');
   const magicBytes = preamble.length - 1;
   if (preamble.some((byte, at) => at < magicBytes && start[at] !== byte)) {
-    return damaged('it does not start like a snapshot of the store');
+    return damaged('it has no valid snapshot header');
   }
   if (start[magicBytes] !== preamble[magicBytes]) {
-    return damaged(`version ${start[magicBytes] ?? 0} is not known here`);
+    return damaged(`version ${start[magicBytes] ?? 0} is not supported`);
   }
   const builder = new ContentBuilder(options);
   while (!builder.ended) {
     const header = source.take(frameHeaderBytes);
-    if (header === undefined) return damaged('it has no end');
+    if (header === undefined) return damaged('its final record is missing');
     const view = new DataView(header.buffer, header.byteOffset, header.byteLength);
     const payload = source.take(view.getUint32(0, true));
-    if (payload === undefined) return damaged('a frame is cut off');
+    if (payload === undefined) return damaged('a frame is truncated');
     if (crc32(payload, 0, payload.length) !== view.getUint32(4, true)) {
       return damaged('the checksum of a frame does not match');
     }
@@ -63,7 +63,7 @@ export function* readSnapshot(
     while (!reader.isAtEnd) builder.read(reader);
     yield;
   }
-  if (source.take(1) !== undefined) return damaged('there is more after its end');
+  if (source.take(1) !== undefined) return damaged('there is data after its end');
   return builder.content();
 }
 
@@ -93,7 +93,7 @@ class ContentBuilder {
     const tag = from.byte();
     if (this.#ended) return damaged('there is a record after its end');
     if ((tag === recordTag.head) !== (this.#head === undefined)) {
-      return damaged('its head is not where it should be');
+      return damaged('its header is misplaced');
     }
     switch (tag) {
       case recordTag.head:
@@ -112,12 +112,12 @@ class ContentBuilder {
         this.#end(from);
         return;
       default:
-        return damaged(`it holds a record of unknown kind ${tag}`);
+        return damaged(`it contains a record of unknown kind ${tag}`);
     }
   }
 
   content(): StoreContent {
-    if (this.#head === undefined) return damaged('it has no head');
+    if (this.#head === undefined) return damaged('its header is missing');
     const { index, counters } = this.#head;
     return { index, counters, tree: this.#tree, history: this.#history };
   }
@@ -125,7 +125,7 @@ class ContentBuilder {
   #addEvent(record: HistoryRecord | undefined): void {
     if (record === undefined) return damaged('an event has an unknown action');
     const follows = record.event.storeIndex === this.#history.lastIndex + 1;
-    if (!follows && !this.#history.isEmpty) return damaged('its history has a hole');
+    if (!follows && !this.#history.isEmpty) return damaged('its history has a gap');
     this.#history.add(record);
     this.#events += 1;
   }
@@ -133,7 +133,7 @@ class ContentBuilder {
   #move({ up, names }: DirectoryMove): void {
     let at = this.#directory;
     for (let level = 0; level < up; level += 1) {
-      if (at.parent === undefined) return damaged('it climbs above the root');
+      if (at.parent === undefined) return damaged('a path leads above the root');
       at = at.parent;
     }
     for (const name of names) {
@@ -157,7 +157,7 @@ class ContentBuilder {
     const directory = this.#directory;
     const present = content.value === undefined ? directory.children?.get(name) : undefined;
     if (present !== undefined) {
-      if (!this.#awaited.delete(present)) return damaged(`a node is there twice: ${name}`);
+      if (!this.#awaited.delete(present)) return damaged(`a node appears twice: ${name}`);
       this.#tree.fill(present, content);
       return;
     }
@@ -168,7 +168,7 @@ class ContentBuilder {
     const isAwaited = [...this.#awaited].some(
       (one) => one.parent === directory && one.name === name,
     );
-    damaged(isAwaited ? `a file has children: ${name}` : `a node is there twice: ${name}`);
+    damaged(isAwaited ? `a file has children: ${name}` : `a node appears twice: ${name}`);
   }
 
   #end(from: ByteReader): void {
@@ -183,7 +183,7 @@ class ContentBuilder {
 }
 
 function checkName(name: string): void {
-  if (name === '' || name.includes('/')) damaged('a node has an impossible name');
+  if (name === '' || name.includes('/')) damaged('a node has an invalid name');
 }
 
 function damaged(reason: string): never {

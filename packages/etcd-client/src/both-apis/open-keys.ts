@@ -26,7 +26,7 @@ export const commandVariable = 'CORRAL_ETCDCTL_COMMAND';
 const plain = launcherOf('etcdctl');
 
 export const gatewayWarning =
-  'v3 keys may stay open: the JSON gateway of the server is off, so that API was not changed';
+  "v3 keys may remain unprotected: the server's JSON gateway is disabled, so the v3 API " + 'was not changed';
 
 const allKeys: Permissions = { read: ['/*'], write: ['/*'] };
 const noKeys: Permissions = { read: [], write: [] };
@@ -59,22 +59,22 @@ export function v2Warnings(
   );
   if (why !== undefined) {
     const commands = [...enabling('v2', launcher), ...revokes];
-    return [advice(`all keys of the v2 API stay open: ${why}`, commands)];
+    return [advice(`all v2 keys remain unprotected: ${why}`, commands)];
   }
   if (guest === undefined) {
-    const what = 'the v2 keys of the role guest stay open: all keys, unless you changed that role';
+    const what = 'the v2 keys that the guest role can access remain unprotected (all keys, unless you ' + 'changed that role)';
     return [`${what}. To list them:\n  ${asRoot} role get guest\n${protection(revokes)}`];
   }
   if (open.length === 0) return [];
   const keys = open.map(({ pattern, accesses }) => `${pattern} (${accesses.join(', ')})`);
-  return [advice(`these v2 keys stay open through the role guest: ${keys.join(', ')}`, revokes)];
+  return [advice(`these v2 keys remain accessible through the guest role: ${keys.join(', ')}`, revokes)];
 }
 
 /** `why` authentication is off in v3, if it is. */
 export function v3Warnings(why: string | undefined, launcher?: Launcher): readonly string[] {
   if (why === undefined) return [];
   const members = 'Members can be changed through v3 without a password, as in etcd 3.4';
-  const what = `all keys of the v3 API stay open: ${why}. ${members}`;
+  const what = `all v3 keys remain unprotected: ${why}. ${members}`;
   return [advice(what, enabling('v3', launcher))];
 }
 
@@ -109,7 +109,7 @@ export async function openKeyWarnings(
 function uncheckedWarnings(api: Api, error: unknown): readonly string[] {
   if (isUnserved(error) || statusOf(error) === 404) return [];
   if (isEtcd3Failure(error, failures.emptyUserName)) return [];
-  return [`${api} keys may stay open: could not check that API: ${errorText(error)}`];
+  return [`${api} keys may remain unprotected: could not check that API: ${errorText(error)}`];
 }
 
 function entriesOf(

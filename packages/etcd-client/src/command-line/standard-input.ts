@@ -86,7 +86,7 @@ export class StandardInput {
     const stdio = ['inherit', 'ignore', 'ignore'] as const;
     const { status } = spawnSync('stty', [isHidden ? '-echo' : 'echo'], { stdio: [...stdio] });
     if (isHidden && status !== 0) {
-      throw new Error('the terminal would show the password, since "stty -echo" fails');
+      throw new Error('cannot hide the password on this terminal: "stty -echo" failed');
     }
     this.#isHidden = isHidden;
   }

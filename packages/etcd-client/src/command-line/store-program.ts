@@ -8,7 +8,7 @@ export const storeProgram = 'etcd2';
 
 /** `task` is what it was to do: "back up". */
 export function notStarted(task: string, error: unknown): string {
-  const why = `the program ${storeProgram} does it, and it cannot be started: ${errorMessage(error)}`;
+  const why = `this requires the program ${storeProgram}, which cannot be started: ${errorMessage(error)}`;
   return `cannot ${task}: ${why}. Put ${storeProgram} on PATH`;
 }
 

@@ -47,7 +47,7 @@ export const globalFlags: readonly Flag[] = [
   ),
   flag(
     'insecure-discovery',
-    'accept insecure SRV records describing cluster endpoints (they always are)',
+    'accept insecure SRV records describing cluster endpoints (they are always accepted)',
   ),
   flag(['peers', 'C'], 'DEPRECATED - "--endpoints" should be used instead', value),
   flag('endpoint', 'DEPRECATED - "--endpoints" should be used instead', value),

@@ -60,7 +60,7 @@ async function readSnapshot(path: string): Promise<SavedNode> {
   });
   const root = parseJson(text)?.['Root'];
   if (typeof root !== 'object' || root === null) {
-    throw refused('cannot recover the snapshot file: it is not the JSON of a store with a "Root"');
+    throw refused('cannot recover the snapshot file: it is not a JSON object with a "Root"');
   }
   return parseNode(root);
 }
@@ -86,7 +86,7 @@ function parseNode(json: object): SavedNode {
 
 function parseChild(json: unknown): SavedNode {
   if (typeof json === 'object' && json !== null) return parseNode(json);
-  throw refused('cannot recover the snapshot file: a child in it is no node');
+  throw refused('cannot recover the snapshot file: one of its nodes is not a JSON object');
 }
 
 /** The node at a path, hidden ones too. */

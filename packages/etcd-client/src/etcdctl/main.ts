@@ -34,7 +34,7 @@ const io = {
 };
 
 const words =
-  own.givenWords('Give a value on standard input, and a key to "txn": put "\\xff" value') ??
+  own.givenWords('Pass a binary value on standard input, or a binary key through "txn": put "\\xff" value') ??
   process.exit(1);
 
 // Each API has a client and commands of its own; only those that are asked for are loaded.

@@ -142,7 +142,7 @@ async function checkMember(
       const healthy = health === 'true' || health === true;
       const other = healthy ? await whoInstead(member, url, members, connections) : undefined;
       if (other !== undefined) {
-        stdout(`member ${id} is unreachable: member ${other} answers on ${url}\n`);
+        stdout(`member ${id} is unreachable: member ${other} responds on ${url}\n`);
         return false;
       }
       const got = healthy ? 'healthy' : 'unhealthy';

@@ -53,7 +53,7 @@ async function run(words: readonly string[], io: Io): Promise<number> {
   if (asked !== undefined) {
     io.stdout(asked);
     if (io.isFree === true && asked === globalHelp()) {
-      io.stdout('\nCommands of the v3 API work, too. ETCDCTL_API=3 etcdctl --help lists them.\n');
+      io.stdout('\nThe v3 commands also work. To list them, run: ETCDCTL_API=3 etcdctl --help\n');
     }
     return 0;
   }

@@ -47,7 +47,7 @@ function goReason({ endpoint, cause }: Attempt): string {
   return cure === undefined ? text : `${text}. ${cure}`;
 }
 
-const nameCa = 'Name its CA with --ca-file';
+const nameCa = 'Pass its CA certificate with --ca-file';
 
 /** For certificates of servers that are refused, by the codes of Node, or OpenSSL's words. */
 const certificateCures: ReadonlyMap<string, string> = new Map([
@@ -55,10 +55,9 @@ const certificateCures: ReadonlyMap<string, string> = new Map([
   ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', nameCa],
   ['DEPTH_ZERO_SELF_SIGNED_CERT', nameCa],
   ['SELF_SIGNED_CERT_IN_CHAIN', nameCa],
-  ['CERT_HAS_EXPIRED', 'The server needs a new one'],
+  ['CERT_HAS_EXPIRED', 'The server needs a new certificate'],
   [
     'CA signature digest algorithm too weak',
-    'It is signed with SHA-1 or MD5. The server needs a new one, signed with SHA-256; until then ' +
-      'add its SHA-1 certificate to the file of --ca-file',
+    'The certificate is signed with SHA-1 or MD5. The server needs a new one, signed ' + 'with SHA-256. Until then, add its SHA-1 certificate to the --ca-file bundle',
   ],
 ]);

@@ -15,7 +15,7 @@ export type CommandSet = {
 
 export const etcdctl: CommandSet = {
   program: 'etcdctl',
-  about: 'A client of the v3 API of etcd',
+  about: 'A command-line client for the etcd v3 API',
   commands,
   groups,
   globalFlags,

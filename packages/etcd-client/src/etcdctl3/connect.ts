@@ -25,7 +25,7 @@ export async function endpointsOf(flags: Flags, io: Io): Promise<readonly Endpoi
   }
   const names = flags.text('endpoints').split(',');
   const endpoints = names.map((name) => name.trim()).flatMap((name) => endpointOf(name, flags));
-  if (endpoints.length === 0) throw badArguments('no endpoint is given');
+  if (endpoints.length === 0) throw badArguments('no endpoint is specified');
   return endpoints;
 }
 

@@ -225,8 +225,8 @@ function listed<T>(elements: readonly T[], json: (element: T) => string): string
 
 export async function runDefrag(context: Context): Promise<void> {
   if (context.flags.text('data-dir') !== '') {
-    const how = 'leave out --data-dir, and it is done while the member runs';
-    throw new Exit('badFeature', `this etcdctl defragments no folder: ${how}`);
+    const how = 'omit --data-dir to defragment a running member';
+    throw new Exit('badFeature', `this etcdctl cannot defragment a data directory: ${how}`);
   }
   const { failure } = await askEach(
     context,

@@ -4,42 +4,42 @@ import { bool, flag, int, text } from './flags.js';
 import type { Flag, Flags } from './flags.js';
 
 export const globalFlags: readonly Flag[] = [
-  text('cacert', 'trust servers whose certificate this file with CAs vouches for'),
-  text('cert', 'show this certificate to servers'),
+  text('cacert', 'CA bundle for verifying server certificates'),
+  text('cert', 'client certificate file'),
   flag(
     'duration',
     '5s',
     'command-timeout',
-    'time for a short command, without that for the connection',
+    'timeout for short-running commands, excluding the dial timeout',
   ),
   bool('debug', 'print settings and requests'),
-  flag('duration', '2s', 'dial-timeout', 'time for a connection to come up'),
-  { ...text('discovery-srv', 'find the endpoints by the SRV records of this domain'), short: 'd' },
-  text('discovery-srv-name', 'end of the service name in the SRV records'),
-  text('endpoints', 'client URLs of members, with commas between them', '127.0.0.1:2379'),
+  flag('duration', '2s', 'dial-timeout', 'timeout for establishing a connection'),
+  { ...text('discovery-srv', 'domain whose SRV records list the endpoints'), short: 'd' },
+  text('discovery-srv-name', 'suffix of the service name in the SRV records'),
+  text('endpoints', 'comma-separated client URLs of the members', '127.0.0.1:2379'),
   bool('hex', 'print keys and values in hexadecimal'),
-  flag('bool', 'true', 'insecure-discovery', 'take endpoints without TLS from SRV records'),
-  bool('insecure-skip-tls-verify', 'take any certificate of a server; for tests only'),
+  flag('bool', 'true', 'insecure-discovery', 'accept non-TLS endpoints from SRV records'),
+  bool('insecure-skip-tls-verify', 'do not verify server certificates; for testing only'),
   flag(
     'bool',
     'true',
     'insecure-transport',
-    'speak without TLS to endpoints that are no https:// URL',
+    'connect without TLS, unless the endpoint starts with https://',
   ),
-  flag('duration', '2s', 'keepalive-time', 'has no effect here'),
-  flag('duration', '6s', 'keepalive-timeout', 'has no effect here'),
-  text('key', 'the private key of --cert'),
-  int('max-recv-bytes', 'has no effect here: answers may have any length'),
-  int('max-request-bytes', 'has no effect here: the server has a limit'),
-  text('password', 'the password of --user'),
-  text('user', 'log in as NAME or NAME:PASSWORD; asks for a password that is not given'),
-  { ...text('write-out', 'simple, fields, json, protobuf or table', 'simple'), short: 'w' },
+  flag('duration', '2s', 'keepalive-time', 'ignored by Corral'),
+  flag('duration', '6s', 'keepalive-timeout', 'ignored by Corral'),
+  text('key', 'private key file for --cert'),
+  int('max-recv-bytes', 'ignored by Corral: responses can be of any size'),
+  int('max-request-bytes', 'ignored by Corral: the server enforces its own limit'),
+  text('password', 'password for --user'),
+  text('user', 'authenticate as NAME or NAME:PASSWORD; prompts for the password if it is missing'),
+  { ...text('write-out', 'output format: simple, fields, json, protobuf or table', 'simple'), short: 'w' },
 ];
 
 /** While no API is chosen, the v2 spelling of --user works too. */
 export const freeGlobalFlags: readonly Flag[] = [
   ...globalFlags,
-  { ...text('username', 'the same as --user'), short: 'u' },
+  { ...text('username', 'alias for --user'), short: 'u' },
 ];
 
 export const helpFlag: Flag = { ...bool('help', ''), short: 'h' };

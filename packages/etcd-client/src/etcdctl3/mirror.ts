@@ -40,7 +40,7 @@ export async function runMakeMirror(context: Context): Promise<void> {
     reports.cancel();
     target.close();
   }
-  if (!io.signal.aborted) throw new Exit('error', 'the watch has ended');
+  if (!io.signal.aborted) throw new Exit('error', 'the watch was closed');
 }
 
 async function mirror(

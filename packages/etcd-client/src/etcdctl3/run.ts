@@ -140,7 +140,7 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
   }
   const environment = io.isFree === true ? readUsername(flags, io.environment) : io.environment;
   for (const variable of readVariables(flags, environment)) {
-    io.stderr(`Warning: the variable ${variable} means nothing to etcdctl\n`);
+    io.stderr(`Warning: unrecognized variable ${variable} is ignored\n`);
   }
   const display = displayOf(flags.text('write-out'), flags.bool('hex'), io.stdout);
   const connection = await connectionOf(flags, io);

@@ -6,38 +6,38 @@ import { bool, int, text } from '../etcdctl3/flags.js';
 
 const commands = {
   defrag: {
-    words: '--data-dir <folder>',
-    usage: 'Gives back space in the data folder of a member that is stopped',
-    flags: [text('data-dir', 'the folder; needed')],
+    words: '--data-dir <directory>',
+    usage: 'Releases unused space in the data directory of a stopped member',
+    flags: [text('data-dir', 'data directory (required)')],
   },
   hashkv: {
     words: '<filename>',
-    usage: 'Prints a hash of the history of all keys in a snapshot',
-    more: 'It is the hash that a real etcd with these keys has. Simple lines have: hash, hash revision, compact revision.',
-    flags: [int('rev', 'up to this revision; 0: the newest one')],
+    usage: 'Prints the hash of the key-value history in a snapshot',
+    more: 'Real etcd computes the same hash for these keys. The simple format has these ' + 'columns: hash, hash revision, compact revision.',
+    flags: [int('rev', 'hash up to this revision (0 = latest)')],
   },
   migrate: {
-    words: '--data-dir <folder> --target-version <X.Y>',
-    usage: 'Makes a data folder fit for another version of etcd',
+    words: '--data-dir <directory> --target-version <X.Y>',
+    usage: 'Migrates a data directory to another version of etcd',
     flags: [
-      text('data-dir', 'the folder; needed'),
-      bool('force', 'go on after a failure'),
-      text('target-version', 'such as 3.6; needed'),
+      text('data-dir', 'data directory (required)'),
+      bool('force', 'continue after a failure'),
+      text('target-version', 'etcd version to migrate to, such as 3.6 (required)'),
     ],
   },
   'snapshot restore': {
-    words: '<filename> --data-dir <folder> [options]',
-    usage: 'Makes a snapshot the data folder of a member of a new cluster',
-    more: 'Run it for each member, with the name and the peer URLs of that member, and the same cluster and token.',
+    words: '<filename> --data-dir <directory> [options]',
+    usage: 'Restores a snapshot into the data directory of a member of a new cluster',
+    more: "Run it once for each member, with that member's name and peer URLs. Use the same " + '--initial-cluster and --initial-cluster-token for all members.',
     flags: [
       ...commandFlags('snapshot restore'),
-      int('initial-memory-map-size', 'has no effect here'),
+      int('initial-memory-map-size', 'ignored by Corral'),
     ],
   },
   'snapshot status': {
     words: '<filename>',
-    usage: 'Tells what a snapshot holds',
-    more: 'Simple lines have: hash, revision, total keys, total size, version.',
+    usage: 'Shows the hash, revision, key count, size and version of a snapshot file',
+    more: 'The simple format has these columns: hash, revision, total keys, total size, version.',
   },
   version: { words: '', usage: 'Prints the version of etcdutl' },
 } as const satisfies Readonly<Record<string, Command>>;
@@ -46,8 +46,8 @@ export type CommandName = keyof typeof commands;
 
 export const etcdutl: CommandSet & { readonly commands: typeof commands } = {
   program: 'etcdutl',
-  about: 'Works on files of etcd, without a server',
+  about: 'Operates on etcd data files, without a running server',
   commands,
-  groups: { snapshot: 'The keys of a member as a file' },
-  globalFlags: [{ ...text('write-out', 'simple, fields, json or table', 'simple'), short: 'w' }],
+  groups: { snapshot: 'Manages snapshots' },
+  globalFlags: [{ ...text('write-out', 'output format: simple, fields, json or table', 'simple'), short: 'w' }],
 };

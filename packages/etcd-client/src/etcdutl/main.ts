@@ -3,5 +3,5 @@ import { ownProcess } from '../command-line/own-process.js';
 import { runEtcdutl } from './run.js';
 
 const own = ownProcess(process);
-const words = own.givenWords('Give the file another name') ?? process.exit(1);
+const words = own.givenWords('Rename the file') ?? process.exit(1);
 process.exitCode = await runEtcdutl(words, own);

@@ -116,9 +116,9 @@ function runDefrag({ flags, io }: Context): void {
   const fail = (why: string): Exit =>
     new Exit('error', `Failed to defragment etcd data[${folder}] (${why})`);
   const whose = ownerOf(folder);
-  if (whose === 'etcd') throw fail(`it is that of a real etcd: ${ownTool}`);
+  if (whose === 'etcd') throw fail(`it belongs to a real etcd: ${ownTool}`);
   if (whose === undefined) throw fail(missing(folder));
-  io.stderr(`${folder} has no unused pages to give back: Corral keeps its data in other files\n`);
+  io.stderr(`${folder} does not need defragmentation: Corral does not store its data in a bbolt ` + 'database\n');
 }
 
 function runMigrate({ flags }: Context): void {
@@ -134,13 +134,13 @@ function runMigrate({ flags }: Context): void {
   const whose = ownerOf(folder);
   if (whose === undefined) throw new Exit('error', missing(folder));
   if (whose === 'etcd') {
-    throw new Exit('error', `${folder} is the data folder of a real etcd: ${ownTool}`);
+    throw new Exit('error', `${folder} is the data directory of a real etcd: ${ownTool}`);
   }
-  const how = 'To move its keys, restore a snapshot of it with that etcd';
-  throw new Exit('error', `${folder} holds data of Corral, which no version of etcd reads. ${how}`);
+  const how = 'To move its keys, save a snapshot and restore it with the etcdutl of the target version';
+  throw new Exit('error', `${folder} contains Corral data, which no version of etcd can read. ${how}`);
 }
 
-const ownTool = 'use the etcdutl that came with it';
+const ownTool = 'use the etcdutl that came with that etcd';
 
 function needed(flags: Flags, name: string): string {
   const value = flags.text(name);

@@ -27,7 +27,7 @@ export type KeyValue = {
 
 export function bytesOf(value: Bytes): string {
   if (typeof value !== 'string' && !(value instanceof Uint8Array)) {
-    throw new TypeError(`keys and values are text or bytes, not ${String(value)}`);
+    throw new TypeError(`keys and values must be strings or bytes, not ${String(value)}`);
   }
   return Buffer.from(value as string).toString('latin1');
 }

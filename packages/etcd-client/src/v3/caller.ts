@@ -88,7 +88,7 @@ export class Etcd3Caller {
     const rpc = rpcOf(name);
     const body = writeJson(rpc.request, request);
     if (body.includes('\\udc') && lostBytes.test(body))
-      throw new TypeError('names and passwords have to be UTF-8');
+      throw new TypeError('names and passwords must be valid UTF-8');
     const idempotent = options.repeats ?? repeatable.has(name);
     const { signal, timeoutMs = this.#sender.timeoutMs } = options;
     const deadline = this.clock.now() + timeoutMs;
@@ -214,7 +214,7 @@ function messageOf<T extends object>(
       : resultOf(rpc, body.split('\n')[0] ?? '', endpoint);
   } catch (error) {
     if (error instanceof Etcd3ApiError) throw error;
-    const said = `${endpoint} answered with something that is none of etcd's: ${body.slice(0, 200)}`;
+    const said = `${endpoint} sent a response that is not an etcd response: ${body.slice(0, 200)}`;
     const code = isRead ? 'E_BAD_ANSWER' : 'E_UNKNOWN_OUTCOME';
     throw new ClientError(code, said, { cause: error, details: { endpoint } });
   }

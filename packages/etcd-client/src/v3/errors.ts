@@ -34,7 +34,7 @@ export const tokenRefusals: readonly string[] = [
 export function unknownOutcome(endpoint: string, status: number, message: string): ClientError {
   return new ClientError(
     'E_UNKNOWN_OUTCOME',
-    `${endpoint} gave no result: ${message}. The write may still happen; read before you repeat it`,
+    `${endpoint} returned no result: ${message}. The write may still be applied; check ` + 'before you retry',
     { details: { endpoint, status, message } },
   );
 }

@@ -99,7 +99,7 @@ export class GrpcConnections implements Exchange {
       return Promise.resolve(fail('not-sent', session ?? new Error('there is no connection')));
     }
     if (session.closed || session.destroyed) {
-      return Promise.resolve(fail('not-sent', new Error('the connection has ended')));
+      return Promise.resolve(fail('not-sent', new Error('the connection was closed')));
     }
     let ended: Error | undefined;
     const stream = session.request({
@@ -117,7 +117,7 @@ export class GrpcConnections implements Exchange {
     };
     const onAbort = (): void => end(signal?.reason);
     signal?.addEventListener('abort', onAbort, { once: true });
-    const over = (): void => end(new Error(`no answer within ${Math.round(timeoutMs ?? 0)} ms`));
+    const over = (): void => end(new Error(`no response within ${Math.round(timeoutMs ?? 0)} ms`));
     const timer = timeoutMs === undefined ? undefined : systemClock.setTimer(timeoutMs, over);
     const done = (): void => {
       timer?.cancel();
@@ -236,7 +236,7 @@ function answerOf(stream: ClientHttp2Stream, rpc: AnyRpc): Promise<Answer> {
     stream.on('trailers', judge);
     stream.on('error', reject);
     const closed = new Promise<void>((close) => void stream.once('close', close));
-    void closed.then(() => reject(new Error('the connection ended without an answer')));
+    void closed.then(() => reject(new Error('the connection was closed without a response')));
     stream.once('response', (headers) => {
       if (headers['content-type']?.startsWith('application/grpc') !== true) {
         // Somebody else than an etcd.
@@ -261,7 +261,7 @@ function answerOf(stream: ClientHttp2Stream, rpc: AnyRpc): Promise<Answer> {
           }
         }
         if (!isJudged) await closed;
-        if (!isJudged) throw new Error('the connection ended in the middle of an answer');
+        if (!isJudged) throw new Error('the connection was closed in the middle of a response');
         if (failure === undefined) return;
         if (count === 0) answer.statusCode = httpStatusOf(failure.code).status;
         yield count === 0 ? writeJsonFailure(failure) : writeJsonStreamFailure(failure);

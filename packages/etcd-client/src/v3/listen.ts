@@ -21,7 +21,7 @@ export async function* listen<Name extends RpcName>(
     while (!both.aborted) {
       await caller.clock.sleep(silenceMs, { signal: both });
       if (!hasSpoken && !(await caller.isAnswering(endpoint, silenceMs, both))) {
-        end.abort(new ClientError('E_NO_ENDPOINT', `${endpoint} does not answer any more`));
+        end.abort(new ClientError('E_NO_ENDPOINT', `${endpoint} stopped responding`));
       }
       hasSpoken = false;
     }

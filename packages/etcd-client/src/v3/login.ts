@@ -25,10 +25,10 @@ export class Login {
     const asked = (this.#asked ??= this.#begin());
     const limits = { clock: this.#clock, timeoutMs, ...(signal && { signal }) };
     try {
-      return (await poll(() => asked, { ...limits, what: 'the log-in' })).token;
+      return (await poll(() => asked, { ...limits, what: 'authentication' })).token;
     } catch (error) {
       if (!(error instanceof PollTimeoutError)) throw error;
-      const said = 'the time was over before the log-in was answered';
+      const said = 'the request timed out before authentication completed';
       throw new ClientError('E_NO_ENDPOINT', said, { cause: error });
     }
   }

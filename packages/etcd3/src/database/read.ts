@@ -47,7 +47,7 @@ export class DatabaseReader implements Disposable {
       const first = this.#read(0, pageHeadSize + metaSize);
       this.#pageSize = first.readUInt32LE(pageHeadSize + 8);
       this.#meta = this.#newestMeta();
-      if (this.size > this.#size) throw this.#damaged('it is cut off');
+      if (this.size > this.#size) throw this.#damaged('it is truncated');
     } catch (error) {
       closeSync(this.#descriptor);
       throw error;
@@ -120,7 +120,7 @@ export class DatabaseReader implements Disposable {
     const left = [root];
     let pagesLeft = this.#meta.pages;
     for (let id = left.pop(); id !== undefined; id = left.pop()) {
-      if (pagesLeft-- === 0) throw this.#damaged('its pages lead in a circle');
+      if (pagesLeft-- === 0) throw this.#damaged('its pages form a cycle');
       const head = this.#read(id * this.#pageSize, pageHeadSize);
       const length = (head.readUInt32LE(12) + 1) * this.#pageSize;
       const elements = this.#elementsOf(this.#read(id * this.#pageSize, length));
@@ -135,9 +135,9 @@ export class DatabaseReader implements Disposable {
   #elementsOf(page: Buffer): readonly Element[] {
     const kind = page.readUInt16LE(8);
     const isBranch = kind === pageKinds.branch;
-    if (!isBranch && kind !== pageKinds.leaf) throw this.#damaged(`a page is of kind ${kind}`);
+    if (!isBranch && kind !== pageKinds.leaf) throw this.#damaged(`a page has the unexpected type ${kind}`);
     const count = page.readUInt16LE(10);
-    if (pageHeadSize + count * elementHeadSize > page.length) throw this.#damaged('a page is cut');
+    if (pageHeadSize + count * elementHeadSize > page.length) throw this.#damaged('a page is truncated');
     return Array.from({ length: count }, (_, index) => {
       const head = pageHeadSize + index * elementHeadSize;
       const numbers = [0, 4, 8, 12].map((offset) => page.readUInt32LE(head + offset));
@@ -145,7 +145,7 @@ export class DatabaseReader implements Disposable {
       const keyAt = head + (isBranch ? first : second);
       const valueAt = keyAt + (isBranch ? second : third);
       const end = valueAt + (isBranch ? 0 : fourth);
-      if (end > page.length) throw this.#damaged('an element reaches beyond its page');
+      if (end > page.length) throw this.#damaged('an element extends beyond its page');
       return {
         key: page.subarray(keyAt, valueAt),
         value: page.subarray(valueAt, end),
@@ -172,7 +172,7 @@ export class DatabaseReader implements Disposable {
       return [{ root, freelist, pages, transaction }];
     });
     const [newest] = metas.sort((one, other) => other.transaction - one.transaction);
-    if (newest === undefined) throw this.#damaged('it is no database of etcd');
+    if (newest === undefined) throw this.#damaged('it has no valid header');
     return newest;
   }
 
@@ -183,18 +183,18 @@ export class DatabaseReader implements Disposable {
     const end = this.#size - 32;
     const step = 1024 * 1024;
     for (let at = 0; at < end; at += step) hash.update(this.#read(at, Math.min(step, end - at)));
-    if (!hash.digest().equals(this.#read(end, 32))) throw this.#damaged('its SHA-256 is wrong');
+    if (!hash.digest().equals(this.#read(end, 32))) throw this.#damaged('its SHA-256 checksum does not match');
   }
 
   #read(offset: number, length: number): Buffer {
-    if (offset + length > this.#size) throw this.#damaged('it is cut off');
+    if (offset + length > this.#size) throw this.#damaged('it is truncated');
     const bytes = Buffer.allocUnsafe(length);
     readSync(this.#descriptor, bytes, 0, length, offset);
     return bytes;
   }
 
   #damaged(why: string): DatabaseError {
-    const message = `Cannot read ${this.#path} as a database of etcd: ${why}.`;
+    const message = `Cannot read ${this.#path} as an etcd database: ${why}.`;
     return new DatabaseError('E_DATABASE_DAMAGED', message, { details: { path: this.#path } });
   }
 }

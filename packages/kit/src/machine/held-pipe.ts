@@ -57,8 +57,8 @@ function openPipe(fd: number, onOwnerGone: () => void): Socket {
   try {
     pipe = new Socket({ fd, readable: true, writable: true });
   } catch (error) {
-    const why = `${heldPipeVariable}=${fd}, but descriptor ${fd} is no pipe: ${errorMessage(error)}`;
-    const hint = `Unset ${heldPipeVariable} to start the program by hand`;
+    const why = `${heldPipeVariable}=${fd}, but descriptor ${fd} is not a pipe: ${errorMessage(error)}`;
+    const hint = `Unset ${heldPipeVariable} to start the program manually`;
     throw new HeldPipeError('E_HELD_PIPE', `${why}. ${hint}`, { cause: error });
   }
   let gone = false;

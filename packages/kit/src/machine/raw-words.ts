@@ -19,7 +19,7 @@ export function ownWords(words = process.argv.slice(2), show = shownBySystem): r
     return whole;
   const at = words.findIndex((word) => word.includes(lost)) + 1;
   throw new Error(
-    `argument ${at} has bytes that are no UTF-8, or the character U+FFFD: this system does not tell which`,
+    `argument ${at} contains either invalid UTF-8 or the character U+FFFD, which cannot ` + 'be distinguished on this system',
   );
 }
 

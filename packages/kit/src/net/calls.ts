@@ -133,7 +133,7 @@ function serveOne(socket: Socket, handler: CallHandler, options: ServeOptions): 
       return;
     }
     try {
-      if (call === undefined) throw new Error('this is no request');
+      if (call === undefined) throw new Error('this is not a valid request');
       write({ kind: 'result', result: (await handler(call, context)) ?? null });
     } catch (error) {
       write({ kind: 'error', ...failureOf(error) });
@@ -202,7 +202,7 @@ export class CallError extends CodedError {
 /** The other side was told no secret: it hung up on the challenge, gave no proof, or was silent. */
 export class UnprovenError extends CodedError<'E_UNPROVEN'> {
   constructor() {
-    super('E_UNPROVEN', 'the program that listens there does not prove that it knows the secret');
+    super('E_UNPROVEN', 'the process at that address could not prove that it knows the secret');
   }
 }
 
@@ -251,7 +251,7 @@ export function sendCall(
       place.release();
       signal?.removeEventListener('abort', cancel);
       if (doubt?.isOver === false) reject(new UnprovenError());
-      reject(new CodedError('ECONNRESET', 'the connection ended before the answer came'));
+      reject(new CodedError('ECONNRESET', 'the connection was closed before the response arrived'));
     });
     readLines(socket, answerMax, (text) => {
       if (doubt?.isOver === false) {
@@ -378,7 +378,7 @@ export class CallParams {
 
   wholeNumber(name: string): number {
     const value = this.#given[name];
-    return Number.isSafeInteger(value) ? (value as number) : this.#refuse(name, 'a whole number');
+    return Number.isSafeInteger(value) ? (value as number) : this.#refuse(name, 'an integer');
   }
 
   optionalNumber(name: string): number | undefined {
@@ -391,7 +391,7 @@ export class CallParams {
     if (this.#isAbsent(name)) return undefined;
     const value = this.#given[name];
     const isList = Array.isArray(value) && value.every((one) => typeof one === 'string');
-    return isList ? value : this.#refuse(name, 'a list of texts');
+    return isList ? value : this.#refuse(name, 'a list of strings');
   }
 
   inner(name: string): CallParams {
@@ -409,6 +409,6 @@ export class CallParams {
 
   #refuse(name: string, needed: string): never {
     const found = JSON.stringify(this.#given[name] ?? null).slice(0, 100);
-    throw this.#refusal(`needs ${needed} as "${name}" to ${this.#call}, and got ${found}`);
+    throw this.#refusal(`needs ${needed} as "${name}" for ${this.#call}, but got ${found}`);
   }
 }

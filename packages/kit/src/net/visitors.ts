@@ -21,15 +21,15 @@ export function refusalOfVisit(
   cure: (name: string) => string = startWithName,
 ): string | undefined {
   const asked = parseUrl(`http://${host ?? ''}`);
-  if (asked === undefined) return 'the request names no host';
+  if (asked === undefined) return 'the request has no valid Host header';
   const name = unbracketed(asked.hostname);
   const isOwn = isIP(name) !== 0 || /(^|\.)localhost$/.test(name);
   if (!isOwn && !names.some((one) => one.toLowerCase() === name)) {
-    return `this server does not know itself as ${name}: ${cure(name)}`;
+    return `the host name ${name} is not allowed by this server: ${cure(name)}`;
   }
   // A proxy in front may have TLS: the scheme says nothing.
   if (origin === undefined || parseUrl(origin)?.host === asked.host) return undefined;
-  return 'pages of other origins may not ask';
+  return 'cross-origin requests are not allowed';
 }
 
 function parseUrl(text: string): URL | undefined {

@@ -56,7 +56,7 @@ function unreadable(before: string, byte = 0, encoding: string): TextEncodingErr
   const lines = before.replace(/^\uFEFF/, '').split(/(?<!\r)\r+\n|[\r\n]/);
   const [line, column] = [lines.length, (lines.at(-1) ?? '').length + 1];
   const shown = `0x${byte.toString(16).toUpperCase().padStart(2, '0')}`;
-  const message = `line ${line}, column ${column}: the byte ${shown} is no ${encoding}`;
+  const message = `line ${line}, column ${column}: the byte ${shown} is not valid ${encoding}`;
   return new TextEncodingError('E_TEXT_ENCODING', `${message}. Save the file as UTF-8`, {
     details: { line, column, byte },
   });

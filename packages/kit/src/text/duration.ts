@@ -16,5 +16,5 @@ export function parseDuration(text: string): number | undefined {
 export function milliseconds(duration: Duration): number {
   const value = typeof duration === 'number' ? duration : parseDuration(duration);
   if (value !== undefined) return value;
-  throw new RangeError(`"${duration}" is no duration: write 250ms, 5s or 2m`);
+  throw new RangeError(`"${duration}" is not a duration: use a value such as 250ms, 5s or 2m`);
 }

@@ -49,7 +49,7 @@ export class LineSplitter {
     if (missing === 0) return held.toString('utf8');
     // Without half a character at its end.
     const text = new StringDecoder('utf8').write(held);
-    return `${text}… (${missing} more bytes of this line are left out)`;
+    return `${text}… (${missing} more bytes of this line omitted)`;
   }
 
   #hold(part: Buffer): void {

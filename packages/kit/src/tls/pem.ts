@@ -26,23 +26,23 @@ export function certificateBlocks(text: string): readonly string[] {
 export function pairProblem(cert: string, key: string): string | undefined {
   const blocks = certificateBlocks(cert);
   if (blocks.length === 0) {
-    return 'there is no PEM certificate. One in DER becomes PEM with "openssl x509 -inform der"';
+    return 'no PEM certificate found. Convert a DER certificate with "openssl x509 -inform der"';
   }
   if (!/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(key)) {
-    return 'there is no PEM private key. A key in DER becomes one with "openssl pkey -inform der"';
+    return 'no PEM private key found. Convert a DER key with "openssl pkey -inform der"';
   }
   if (/ENCRYPTED/.test(key)) {
-    return 'the key is encrypted. Write it without its password: openssl pkey -in OLD -out NEW';
+    return 'the key is encrypted. Remove its password with: openssl pkey -in OLD -out NEW';
   }
   try {
     const own = createPrivateKey(key);
     const [first, ...others] = blocks.map((block) => new X509Certificate(block));
     if (first?.checkPrivateKey(own) !== false) return undefined;
     return others.some((one) => one.checkPrivateKey(own))
-      ? 'key values mismatch: the certificate of the key is not the first in its file. Put it first'
+      ? 'key values mismatch: the certificate for this key is not the first one in its ' + 'file. Move it to the top'
       : 'key values mismatch: the key belongs to another certificate';
   } catch (error) {
-    return `${errorMessage(error)}. Give an unencrypted PEM key, and the certificate made for it`;
+    return `${errorMessage(error)}. Use an unencrypted PEM key and its matching certificate`;
   }
 }
 

@@ -100,10 +100,10 @@ export class TlsFiles {
       this.#content = readContent(names);
       this.#dialContext = undefined;
       for (const server of this.#servers) server.setSecureContext(this.#serverContextOptions());
-      logger.info('read the changed certificate files', { files });
+      logger.info('reloaded the changed certificate files', { files });
       this.#warn();
     } catch (error) {
-      logger.error('the changed certificate files cannot be used; going on with the old ones', {
+      logger.error('the changed certificate files cannot be used; keeping the previous certificates', {
         files,
         error: errorMessage(error),
       });
@@ -127,15 +127,15 @@ export class TlsFiles {
     const [own] = certificateBlocks(cert ?? '');
     const end = own === undefined ? '' : new X509Certificate(own).validTo;
     if (Date.parse(end) < clock.wallTime()) {
-      logger.warn('the certificate has expired; clients will refuse it', { file: certFile, end });
+      logger.warn('the certificate has expired; clients will reject it', { file: certFile, end });
     }
     const texts = new Map(names.caFiles.map((file, i) => [file, ca[i] ?? '']));
     if (certFile !== undefined) texts.set(certFile, cert ?? '');
     const files = [...texts].filter(([, text]) => isWeaklySigned(text)).map(([file]) => file);
     if (files.length > 0) {
-      logger.warn('certificates are signed with SHA-1, which newer programs refuse', {
+      logger.warn('certificates are signed with SHA-1, which newer programs reject', {
         files,
-        cure: 'make new ones with SHA-256 (openssl: -sha256)',
+        cure: 'create new certificates with SHA-256 (openssl: -sha256)',
       });
     }
     this.#warnOfOpenKey();
@@ -148,7 +148,7 @@ export class TlsFiles {
     const mode = statSync(names.keyFile, { throwIfNoEntry: false })?.mode ?? 0;
     if ((mode & 0o077) === 0) return;
     const found = (mode & 0o777).toString(8);
-    logger.warn('the private key is open to others; 0600 is advised', {
+    logger.warn('the private key is accessible to other users; mode 0600 is recommended', {
       file: names.keyFile,
       mode: found,
     });
@@ -209,7 +209,7 @@ export class TlsFiles {
 }
 
 const forServersOnly =
-  'its certificate is for servers only: the extended key usage needs clientAuth, too';
+  'its certificate is for servers only: the extended key usage must also include clientAuth';
 
 function readContent({ certFile, keyFile, caFiles }: TlsFileNames): Content {
   const cert = certFile === undefined ? undefined : read(certFile);
@@ -229,7 +229,7 @@ function readContent({ certFile, keyFile, caFiles }: TlsFileNames): Content {
   } catch (error) {
     throw new TlsFilesError(
       'E_TLS_FILES',
-      `cannot use ${pair}: ${errorMessage(error)}. Make new ones (openssl: -newkey rsa:2048 -sha256)`,
+      `cannot use ${pair}: ${errorMessage(error)}. Create a new pair (openssl: -newkey ` + 'rsa:2048 -sha256)',
       { cause: error, details },
     );
   }
@@ -241,14 +241,13 @@ function readCertificates(file: string): string {
   const text = read(file);
   const blocks = certificateBlocks(text);
   try {
-    if (blocks.length === 0) throw new Error('no PEM certificate in it');
+    if (blocks.length === 0) throw new Error('no PEM certificate found');
     for (const block of blocks) new X509Certificate(block);
     return text;
   } catch (error) {
     throw new TlsFilesError(
       'E_TLS_FILES',
-      `cannot use the certificates in ${file}: ${errorMessage(error)}. Give a file of PEM ` +
-        'certificates',
+      `cannot use the certificates in ${file}: ${errorMessage(error)}. Specify a file of ` + 'PEM certificates',
       { cause: error, details: { file } },
     );
   }
@@ -262,7 +261,7 @@ function read(file: string): string {
     const why = missing ? 'no such file or directory' : errorMessage(error);
     throw new TlsFilesError(
       'E_TLS_FILES',
-      `open ${file}: ${why}. Name a file that this process can read`,
+      `open ${file}: ${why}. Specify a PEM file that this process can read`,
       { cause: error, details: { file } },
     );
   }

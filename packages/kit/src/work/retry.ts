@@ -56,7 +56,7 @@ export async function poll<T>(
   const end = new AbortController();
   const late = clock.sleep(timeoutMs, { signal: end.signal }).then(
     () => {
-      throw new PollTimeoutError('E_TIMEOUT', `${options.what}: not within ${timeoutMs} ms`);
+      throw new PollTimeoutError('E_TIMEOUT', `${options.what}: timed out after ${timeoutMs} ms`);
     },
     () => undefined,
   );

@@ -30,7 +30,7 @@ export async function runBackup(
   const [dataDir, backupDir] = [value('data-dir'), value('backup-dir')];
   if (dataDir === undefined || backupDir === undefined) {
     const missing = dataDir === undefined ? '--data-dir' : '--backup-dir';
-    stderr(`cannot back up: ${missing} is not given\n`);
+    stderr(`cannot back up: ${missing} is required`);
     return 1;
   }
   try {

@@ -27,7 +27,7 @@ export async function forceNewCluster(
   const runs = appended.length === 0 ? [] : [appended];
   await storage.save({ runs, hardState, installed: undefined });
   logger.warn(
-    'forced a new cluster of this member alone; leave out -force-new-cluster from now on',
+    'forced a new cluster with only this member; remove -force-new-cluster before the ' + 'next start',
     {
       memberId: recovered.identity.memberId,
       removed: appended.map(({ change }) => change).flatMap(removedBy),

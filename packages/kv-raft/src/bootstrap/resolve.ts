@@ -46,8 +46,7 @@ export async function resolveBootstrap(
   if (config.discoveryFallback === 'exit') {
     throw new BootstrapError(
       'E_DISCOVERY',
-      'failed to join discovery cluster (discovery: cluster is full). All seats of the token are ' +
-        'taken: use a new token, or -discovery-fallback=proxy',
+      'failed to join discovery cluster (discovery: cluster is full). The token already ' + 'has all its members: use a new token, or -discovery-fallback=proxy',
     );
   }
   logger.info('discovery cluster full, falling back to proxy');
@@ -65,8 +64,7 @@ async function withCluster(options: StartOptions): Promise<ServerConfig> {
   if (config.discoverySrv !== undefined && listed === undefined) {
     throw new BootstrapError(
       'E_DISCOVERY',
-      `error setting up initial cluster: cannot find local etcd member "${name}" in SRV records: ` +
-        `none of them leads to ${advertised.join(', ')}`,
+      `error setting up initial cluster: cannot find local etcd member "${name}" in SRV ` + `records: no record resolves to ${advertised.join(', ')}`,
     );
   }
   const inOrder = (urls: readonly string[]): string => [...urls].sort().join();

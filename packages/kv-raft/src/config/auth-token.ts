@@ -38,28 +38,28 @@ export function readAuthToken(text: string): WebTokenOptions | undefined {
   const refuse = (why: string): Refused =>
     new Refused(1, `-auth-token=${text} cannot be used: ${why}`);
   if (kind !== 'jwt')
-    throw refuse(`there are no tokens called "${kind ?? ''}". Write simple or jwt`);
+    throw refuse(`unknown token type "${kind ?? ''}". Use simple or jwt`);
   const options = new Map<string, string>();
   for (const word of words) {
     const [, name, value] = /^([^=]+)=([^=]*)$/.exec(word) ?? [];
     if (name === undefined || value === undefined) throw refuse(`"${word}" is not NAME=VALUE`);
-    if (options.has(name)) throw refuse(`${name} is given twice`);
+    if (options.has(name)) throw refuse(`${name} is specified twice`);
     options.set(name, value);
   }
   const method = options.get('sign-method') ?? '';
   if (!signMethods.some((one) => one === method)) {
     const near = nearestName(method, signMethods);
     const hint = near === undefined ? signMethods.join(', ') : near;
-    throw refuse(`sign-method "${method}" is none. Write ${hint}`);
+    throw refuse(`unknown sign-method "${method}". Use ${hint}`);
   }
   const ttl = options.get('ttl') ?? defaultTtl;
   const ttlMs = parseGoDuration(ttl);
   if (ttlMs === undefined || ttlMs <= 0)
-    throw refuse(`ttl "${ttl}" is no time. Write one like 10m`);
+    throw refuse(`ttl "${ttl}" is not a duration. Use a value such as 10m`);
   const fileOf = (name: string): string | undefined => options.get(name) || undefined;
   const [publicKey, privateKey] = [fileOf('pub-key'), fileOf('priv-key')];
   if (privateKey === undefined && (publicKey === undefined || method.startsWith('HS'))) {
-    throw refuse('the key is missing. Name its file with priv-key=FILE');
+    throw refuse('the key is missing. Specify it with priv-key=FILE');
   }
   const unknown = [...options.keys()].filter((name) => !known.includes(name));
   return { signMethod: method, publicKey, privateKey, ttlMs, unknown };

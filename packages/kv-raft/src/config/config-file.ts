@@ -49,7 +49,7 @@ export function parseConfigText(text: string): unknown {
 /** `content` is what the YAML of the file says. Throws Refused. */
 export function readConfigFile(program: Program, path: string, content: unknown): ConfigFile {
   if (typeof content !== 'object' || content === null || Array.isArray(content)) {
-    throw new Refused(1, `${path} is no list of settings: write NAME: VALUE, line by line`);
+    throw new Refused(1, `${path} is not a YAML mapping: write one NAME: VALUE per line`);
   }
   const values = new Map<string, Given>();
   const warnings: string[] = [];
@@ -64,13 +64,13 @@ export function readConfigFile(program: Program, path: string, content: unknown)
     if (flag === undefined || place !== undefined) {
       const near = place ?? nearestName(key, known);
       const hint = near === undefined ? '' : `. Did you mean ${near}?`;
-      warnings.push(`${path} has a setting that does not exist: ${key}${hint}`);
+      warnings.push(`${path} has an unknown setting: ${key}${hint}`);
       return;
     }
     // A key without a value stands for the default.
     if (value === null) return;
     const text = textOf(flag, value);
-    if (text === undefined) throw new Refused(1, `${path}: ${key} has to be ${wantedBy(flag)}`);
+    if (text === undefined) throw new Refused(1, `${path}: ${key} must be ${wantedBy(flag)}`);
     if (text !== '') values.set(name, { value: text, where: `${key} in ${path}` });
   };
   for (const [key, value] of entriesOf(content)) {
@@ -108,7 +108,7 @@ function wantedBy({ name, kind }: Flag): string {
   switch (kind) {
     case 'number':
     case 'integer':
-      return 'a whole number, without quotes';
+      return 'an integer, without quotes';
     case 'duration':
       return 'a number of nanoseconds, such as 10000000000 for 10s';
     case 'boolean':
@@ -117,7 +117,7 @@ function wantedBy({ name, kind }: Flag): string {
     case 'choice':
     case 'urls':
     case 'features':
-      return 'a text: write it in quotes';
+      return 'a string: put it in quotes';
   }
 }
 

@@ -69,7 +69,7 @@ function judgeFeatures({ values, given }: Collected): readonly string[] {
   const twice = older.find(({ name }) => asked.has(name));
   if (twice !== undefined) {
     const both = `--${twice.formerly ?? ''} and --feature-gates=${twice.name}`;
-    throw new Refused(1, `cannot specify both flags: ${both} at the same time. Use the second`);
+    throw new Refused(1, `cannot specify both flags: ${both} at the same time. Use only --feature-gates`);
   }
   const isOn = (name: string): boolean =>
     asked.get(name) ??
@@ -80,8 +80,8 @@ function judgeFeatures({ values, given }: Collected): readonly string[] {
   }
   return changedFeatures(text).map(({ name, value, idle, missing }) => {
     const word = `--feature-gates=${name}=${value}`;
-    if (missing === undefined) return `${word} changes nothing: ${idle ?? ''}`;
-    throw new Refused(1, `${word} cannot be used: ${missing}. Leave it out`);
+    if (missing === undefined) return `${word} has no effect: ${idle ?? ''}`;
+    throw new Refused(1, `${word} is not supported: ${missing}. Remove it`);
   });
 }
 
@@ -226,10 +226,10 @@ function check({ given }: Collected, config: ServerConfig): void {
 
 function checkOwnFlags({ watchHistory, removedExitCode }: ServerConfig): void {
   if (watchHistory < historyMax) {
-    throw verifying(`-watch-history[${watchHistory}] has to be ${historyMax} or more, as in etcd`);
+    throw verifying(`-watch-history[${watchHistory}] must be at least ${historyMax}, as in etcd`);
   }
   if (removedExitCode > 255) {
-    throw verifying(`-removed-exit-code[${removedExitCode}] has to be from 0 to 255`);
+    throw verifying(`-removed-exit-code[${removedExitCode}] must be between 0 and 255`);
   }
 }
 

@@ -14,9 +14,9 @@ export type Feature = {
 };
 
 export const checksItself =
-  'a member checks the sums in its own files. Compare members with etcdctl endpoint hashkv';
-const leasesLast = 'new leaders always know how much time leases have left';
-const noDatabase = 'keys are in memory, and on disk in the log and its snapshots';
+  'each member verifies the checksums of its own files. To compare members, run etcdctl ' + 'endpoint hashkv';
+const leasesLast = 'a new leader always knows the remaining TTL of each lease';
+const noDatabase = 'Corral has no bbolt database; it keeps keys in memory and persists them in the log and ' + 'snapshots';
 
 export const features: readonly Feature[] = [
   {
@@ -65,7 +65,7 @@ export const features: readonly Feature[] = [
     name: 'SetMemberLocalAddr',
     isOn: false,
     stage: 'Alpha',
-    missing: 'the system chooses the address from which members call each other',
+    missing: 'the operating system chooses the source address of peer connections',
   },
 ];
 
@@ -81,7 +81,7 @@ export function readFeatures(text: string): ReadonlyMap<string, boolean> {
     const word = rest.join('=');
     const isOn = parseGoBoolean(word);
     if (isOn === undefined) {
-      throw new Error(`invalid value of ${name}=${word}, err: write true or false`);
+      throw new Error(`invalid value of ${name}=${word}, err: must be true or false`);
     }
     const isStage = name === 'AllAlpha' || name === 'AllBeta';
     if (!isStage && !features.some((one) => one.name === name)) {

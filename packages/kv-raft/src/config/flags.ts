@@ -8,17 +8,17 @@ import { serverVersion, v3ServerVersion } from './version.js';
 
 const peers = 'http://localhost:2380';
 const clients = 'http://localhost:2379';
-const noDatabase = { idle: 'keys are in memory, and on disk in the log and its snapshots' };
-const noTracing = 'there is no tracing here';
+const noDatabase = { idle: 'Corral has no bbolt database; it keeps keys in memory and persists them in the log and ' + 'snapshots' };
+const noTracing = 'Corral does not support tracing';
 const noV3Discovery = {
-  missing: 'members are not found through the v3 API. Use --discovery or --initial-cluster',
+  missing: 'v3 discovery is not supported. Use --discovery or --initial-cluster',
 };
-const v3DiscoveryIdle = { idle: 'members are not found through the v3 API' };
+const v3DiscoveryIdle = { idle: 'v3 discovery is not supported' };
 const needsV3 = { missing: 'use --enable-v3' };
-const notToldApart = { missing: 'such certificates are not told apart here' };
-const oneForBoth = { missing: 'give one that is good for both' };
-const gatewayNeedsNone = { idle: 'the JSON gateway needs none' };
-const givenUpSooner = { idle: 'a silent member is given up after an election time-out' };
+const notToldApart = { missing: 'Corral does not filter certificates by name or by revocation list' };
+const oneForBoth = { missing: 'use one peer certificate that is valid for both server and client authentication' };
+const gatewayNeedsNone = { idle: 'the JSON gateway does not need a certificate' };
+const givenUpSooner = { idle: 'an unresponsive member is disconnected after one election timeout' };
 
 type Remarks = Pick<Flag, 'choices' | 'check' | 'missing' | 'idle'>;
 type Described = Omit<Flag, 'group'>;
@@ -54,108 +54,108 @@ const member = group('member', [
   flag('name', 'text', 'default', 'human-readable name of this member'),
   flag('data-dir', 'text', '', 'data directory (default NAME.etcd)'),
   flag('wal-dir', 'text', '', 'directory of the write-ahead log (default in data-dir)'),
-  flag('snapshot-count', 'number', '10000', 'committed entries between two snapshots'),
+  flag('snapshot-count', 'number', '10000', 'number of committed entries between snapshots'),
   flag('heartbeat-interval', 'number', '100', 'milliseconds between heartbeats'),
   flag('election-timeout', 'number', '1000', 'milliseconds without a leader before an election'),
-  flag('initial-election-tick-advance', 'boolean', 'true', 'elect sooner at the start', {
-    idle: 'the first election waits for nothing in any case',
+  flag('initial-election-tick-advance', 'boolean', 'true', 'shorten the first election timeout after startup', {
+    idle: 'the first election always starts without delay',
   }),
-  flag('listen-peer-urls', 'urls', peers, 'URLs to listen on for other members'),
-  flag('listen-client-urls', 'urls', clients, 'URLs to listen on for clients'),
+  flag('listen-peer-urls', 'urls', peers, 'URLs to listen on for peer traffic'),
+  flag('listen-client-urls', 'urls', clients, 'URLs to listen on for client traffic'),
   flag(
     'listen-client-http-urls',
     'text',
     '',
-    'URLs to listen on for HTTP alone; listen-client-urls then speak gRPC alone',
+    'URLs to listen on for HTTP only; listen-client-urls then serve gRPC only',
   ),
-  flag('max-snapshots', 'number', '5', 'snapshot files kept (0 = all)'),
-  flag('max-wals', 'number', '5', 'log segments kept (0 = all)'),
+  flag('max-snapshots', 'number', '5', 'number of snapshot files to keep (0 = all)'),
+  flag('max-wals', 'number', '5', 'number of write-ahead log segments to keep (0 = all)'),
   flag(
     'quota-backend-bytes',
     'integer',
     '0',
-    'bytes of keys, values and history, above which only deletions go on (0 = 2 GiB, below 0 = no limit)',
+    'size limit in bytes for keys, values and history; above it, only deletions are ' + 'accepted (0 = 2 GiB, negative = no limit)',
   ),
-  flag('backend-bbolt-freelist-type', 'text', 'map', 'kind of free list', noDatabase),
-  flag('backend-batch-interval', 'duration', '0s', 'time between commits', noDatabase),
-  flag('backend-batch-limit', 'number', '0', 'operations between commits', noDatabase),
-  flag('max-txn-ops', 'number', '128', 'most operations of a transaction'),
-  flag('max-request-bytes', 'number', '1572864', 'most bytes of a request'),
+  flag('backend-bbolt-freelist-type', 'text', 'map', 'bbolt freelist type', noDatabase),
+  flag('backend-batch-interval', 'duration', '0s', 'maximum time between database commits', noDatabase),
+  flag('backend-batch-limit', 'number', '0', 'maximum number of operations between database commits', noDatabase),
+  flag('max-txn-ops', 'number', '128', 'maximum number of operations in a transaction'),
+  flag('max-request-bytes', 'number', '1572864', 'maximum request size in bytes'),
   flag(
     'max-concurrent-streams',
     'number',
     '4294967295',
-    'most calls and watches of one connection at a time',
+    'maximum number of concurrent calls and watch streams per connection',
   ),
   flag(
     'grpc-keepalive-min-time',
     'duration',
     '5s',
-    'least time between two pings of a client; one that pings more often loses its connection',
+    'minimum interval between client pings; clients that ping more often are disconnected',
   ),
   flag(
     'grpc-keepalive-interval',
     'duration',
     '2h',
-    'silence after which a client is asked whether it is there (0 = never)',
+    'idle time after which the server pings a client (0 = never)',
   ),
-  flag('grpc-keepalive-timeout', 'duration', '20s', 'time that it has to answer'),
-  flag('socket-reuse-port', 'boolean', 'false', 'share a port with other programs', {
-    missing: 'Node does not share ports',
+  flag('grpc-keepalive-timeout', 'duration', '20s', 'time to wait for the response'),
+  flag('socket-reuse-port', 'boolean', 'false', 'share the listening port with other processes (SO_REUSEPORT)', {
+    missing: 'Corral does not support SO_REUSEPORT',
   }),
-  flag('socket-reuse-address', 'boolean', 'false', 'take an address that was just left', {
-    idle: 'this is always so',
+  flag('socket-reuse-address', 'boolean', 'false', 'reuse an address that was recently released (SO_REUSEADDR)', {
+    idle: 'SO_REUSEADDR is always set',
   }),
-  flag('raft-read-timeout', 'duration', '5s', 'time to read from a member', givenUpSooner),
-  flag('raft-write-timeout', 'duration', '5s', 'time to write to a member', givenUpSooner),
+  flag('raft-read-timeout', 'duration', '5s', 'read timeout for peer connections', givenUpSooner),
+  flag('raft-write-timeout', 'duration', '5s', 'write timeout for peer connections', givenUpSooner),
 ]);
 
 const clustering = group('clustering', [
-  flag('initial-advertise-peer-urls', 'urls', peers, 'peer URLs told to the other members'),
+  flag('initial-advertise-peer-urls', 'urls', peers, 'peer URLs to advertise to the other members'),
   flag(
     'initial-cluster',
     'text',
     `default=${peers}`,
-    'initial members as NAME=URL, comma separated',
+    'initial members, as a comma-separated list of NAME=URL',
   ),
-  flag('initial-cluster-state', 'choice', 'new', 'new or existing', {
+  flag('initial-cluster-state', 'choice', 'new', '"new" to create a cluster, "existing" to join one', {
     choices: ['new', 'existing'],
   }),
-  flag('initial-cluster-token', 'text', 'etcd-cluster', 'token that tells clusters apart'),
-  flag('advertise-client-urls', 'urls', clients, 'client URLs told to clients'),
+  flag('initial-cluster-token', 'text', 'etcd-cluster', 'token that distinguishes this cluster from others during bootstrap'),
+  flag('advertise-client-urls', 'urls', clients, 'client URLs to advertise to clients'),
   flag('discovery', 'text', '', 'discovery URL'),
-  flag('discovery-fallback', 'choice', 'proxy', 'when discovery is full: exit or proxy', {
+  flag('discovery-fallback', 'choice', 'proxy', 'what to do if the discovered cluster is already full: exit or proxy', {
     choices: ['proxy', 'exit'],
   }),
   flag('discovery-proxy', 'text', '', 'HTTP proxy for the discovery service'),
-  flag('discovery-token', 'text', '', 'token of the cluster in another etcd', noV3Discovery),
-  flag('discovery-endpoints', 'text', '', 'addresses of that etcd', noV3Discovery),
+  flag('discovery-token', 'text', '', 'v3 discovery: token of the cluster', noV3Discovery),
+  flag('discovery-endpoints', 'text', '', 'v3 discovery: endpoints of the discovery etcd', noV3Discovery),
   ...(
     [
-      ['dial-timeout', 'duration', '2s', 'time to connect to it'],
-      ['request-timeout', 'duration', '5s', 'time that it has to answer'],
-      ['keepalive-time', 'duration', '2s', 'silence after which it is asked whether it is there'],
-      ['keepalive-timeout', 'duration', '6s', 'time that it has to answer then'],
-      ['insecure-transport', 'boolean', 'true', 'ask it without TLS'],
-      ['insecure-skip-tls-verify', 'boolean', 'false', 'take any certificate from it'],
-      ['cert', 'text', '', 'certificate to show it'],
-      ['key', 'text', '', 'key of that'],
-      ['cacert', 'text', '', 'CA of its certificate'],
-      ['user', 'text', '', 'user, or user:password'],
-      ['password', 'text', '', 'password of the user'],
+      ['dial-timeout', 'duration', '2s', 'v3 discovery: dial timeout'],
+      ['request-timeout', 'duration', '5s', 'time to wait for the response'],
+      ['keepalive-time', 'duration', '2s', 'v3 discovery: idle time before a keepalive ping'],
+      ['keepalive-timeout', 'duration', '6s', 'v3 discovery: time to wait for the response to a keepalive ping'],
+      ['insecure-transport', 'boolean', 'true', 'v3 discovery: connect without TLS'],
+      ['insecure-skip-tls-verify', 'boolean', 'false', 'v3 discovery: do not verify the server certificate'],
+      ['cert', 'text', '', 'v3 discovery: client certificate file'],
+      ['key', 'text', '', 'v3 discovery: client key file'],
+      ['cacert', 'text', '', 'v3 discovery: CA file for the server certificate'],
+      ['user', 'text', '', 'v3 discovery: user, or user:password'],
+      ['password', 'text', '', 'v3 discovery: password'],
     ] as const
   ).map(([name, kind, fallback, help]) =>
     flag(`discovery-${name}`, kind, fallback, help, v3DiscoveryIdle),
   ),
-  flag('discovery-srv', 'text', '', 'DNS domain whose SRV records are the members'),
-  flag('discovery-srv-name', 'text', '', 'what the names of these SRV records end with'),
+  flag('discovery-srv', 'text', '', 'DNS domain whose SRV records list the members'),
+  flag('discovery-srv-name', 'text', '', 'suffix of the SRV record names'),
   flag(
     'strict-reconfig-check',
     'boolean',
     'true',
-    'refuse membership changes that would lose quorum',
+    'reject membership changes that would cause a loss of quorum',
   ),
-  flag('pre-vote', 'boolean', 'true', 'ask before an election', { idle: 'members always ask' }),
+  flag('pre-vote', 'boolean', 'true', 'run a pre-vote before each election', { idle: 'pre-vote is always enabled' }),
   flag('auto-compaction-mode', 'choice', 'periodic', 'periodic or revision', {
     choices: ['periodic', 'revision'],
   }),
@@ -163,48 +163,48 @@ const clustering = group('clustering', [
     'auto-compaction-retention',
     'text',
     '0',
-    'history that is kept: hours, a time such as 5m, or revisions (0 = all)',
+    'history to keep: a number of hours, a duration such as 5m, or a number of revisions ' + '(0 = all)',
   ),
-  flag('enable-v2', 'boolean', 'false', 'serve the v2 API, too'),
-  flag('experimental-enable-v2v3', 'text', '', 'prefix of v2 keys among those of v3', {
-    missing: 'v2 keys have a store of their own. Use --enable-v2',
+  flag('enable-v2', 'boolean', 'false', 'also serve the v2 API'),
+  flag('experimental-enable-v2v3', 'text', '', 'v3 key prefix under which v2 keys are stored', {
+    missing: 'v2 keys are kept in a separate store. Use --enable-v2',
   }),
-  flag('v2-deprecation', 'text', 'write-only', 'what becomes of v2 data', {
-    idle: 'v2 data stay, whether they are served or not',
+  flag('v2-deprecation', 'text', 'write-only', 'deprecation stage of the v2 store', {
+    idle: 'v2 data is always kept, even if the v2 API is disabled',
   }),
 ]);
 
 const security = group('security', [
-  flag('cert-file', 'text', '', 'certificate for clients'),
-  flag('key-file', 'text', '', 'key for clients'),
-  flag('client-cert-file', 'text', '', 'certificate of the JSON gateway', gatewayNeedsNone),
-  flag('client-key-file', 'text', '', 'key of the JSON gateway', gatewayNeedsNone),
-  flag('client-cert-auth', 'boolean', 'false', 'demand client certificates'),
-  flag('client-crl-file', 'text', '', 'revoked client certificates', notToldApart),
-  flag('client-cert-allowed-hostname', 'text', '', 'names in client certificates', notToldApart),
-  flag('trusted-ca-file', 'text', '', 'CA of client certificates'),
-  flag('auto-tls', 'boolean', 'false', 'make a certificate for clients'),
-  flag('peer-cert-file', 'text', '', 'certificate for peers'),
-  flag('peer-key-file', 'text', '', 'key for peers'),
-  flag('peer-client-cert-file', 'text', '', 'another one as a client of peers', oneForBoth),
-  flag('peer-client-key-file', 'text', '', 'its key', oneForBoth),
-  flag('peer-client-cert-auth', 'boolean', 'false', 'demand peer certificates'),
-  flag('peer-trusted-ca-file', 'text', '', 'CA of peer certificates'),
-  flag('peer-auto-tls', 'boolean', 'false', 'make a certificate for peers'),
-  flag('self-signed-cert-validity', 'number', '1', 'years that it is valid'),
-  flag('peer-crl-file', 'text', '', 'revoked peer certificates', notToldApart),
-  flag('peer-cert-allowed-cn', 'text', '', 'common names of peer certificates', notToldApart),
-  flag('peer-cert-allowed-hostname', 'text', '', 'names in peer certificates', notToldApart),
-  flag('cipher-suites', 'text', '', 'cipher suites of TLS 1.2, as Go names them'),
-  flag('tls-min-version', 'choice', 'TLS1.2', 'oldest version of TLS', {
+  flag('cert-file', 'text', '', 'TLS certificate file for client connections'),
+  flag('key-file', 'text', '', 'TLS key file for client connections'),
+  flag('client-cert-file', 'text', '', 'client certificate file for the JSON gateway', gatewayNeedsNone),
+  flag('client-key-file', 'text', '', 'client key file for the JSON gateway', gatewayNeedsNone),
+  flag('client-cert-auth', 'boolean', 'false', 'require client certificates'),
+  flag('client-crl-file', 'text', '', 'revocation list for client certificates', notToldApart),
+  flag('client-cert-allowed-hostname', 'text', '', 'host names allowed in client certificates', notToldApart),
+  flag('trusted-ca-file', 'text', '', 'CA file for verifying client certificates'),
+  flag('auto-tls', 'boolean', 'false', 'generate a self-signed certificate for client connections'),
+  flag('peer-cert-file', 'text', '', 'TLS certificate file for peer connections'),
+  flag('peer-key-file', 'text', '', 'TLS key file for peer connections'),
+  flag('peer-client-cert-file', 'text', '', 'separate certificate file for outgoing peer connections', oneForBoth),
+  flag('peer-client-key-file', 'text', '', 'key file for peer-client-cert-file', oneForBoth),
+  flag('peer-client-cert-auth', 'boolean', 'false', 'require client certificates from peers'),
+  flag('peer-trusted-ca-file', 'text', '', 'CA file for verifying peer certificates'),
+  flag('peer-auto-tls', 'boolean', 'false', 'generate a self-signed certificate for peer connections'),
+  flag('self-signed-cert-validity', 'number', '1', 'validity of generated certificates, in years'),
+  flag('peer-crl-file', 'text', '', 'revocation list for peer certificates', notToldApart),
+  flag('peer-cert-allowed-cn', 'text', '', 'common names allowed in peer certificates', notToldApart),
+  flag('peer-cert-allowed-hostname', 'text', '', 'host names allowed in peer certificates', notToldApart),
+  flag('cipher-suites', 'text', '', 'allowed TLS 1.2 cipher suites, by their Go names'),
+  flag('tls-min-version', 'choice', 'TLS1.2', 'minimum TLS version', {
     choices: ['TLS1.2', 'TLS1.3'],
   }),
-  flag('tls-max-version', 'choice', '', 'newest version of TLS', {
+  flag('tls-max-version', 'choice', '', 'maximum TLS version', {
     choices: ['', 'TLS1.2', 'TLS1.3'],
   }),
   flag('cors', 'text', '*', 'comma-separated list of allowed origins'),
-  flag('host-whitelist', 'text', '*', 'hosts that HTTP requests may name', {
-    missing: 'requests are taken whatever host they name. Listen where none but your clients come',
+  flag('host-whitelist', 'text', '*', 'host names allowed in the Host header of HTTP requests', {
+    missing: 'Corral does not check the Host header. Listen on an address that only your clients ' + 'can reach',
   }),
 ]);
 
@@ -213,101 +213,101 @@ const auth = group('auth', [
     'auth-token',
     'text',
     'simple',
-    'simple, or jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m',
+    'token type: simple, or jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m',
   ),
-  flag('auth-token-ttl', 'number', '300', 'seconds after which an idle token ends'),
-  flag('bcrypt-cost', 'number', '10', 'cost of a password hash, from 4 to 31'),
+  flag('auth-token-ttl', 'number', '300', 'seconds after which an unused token expires'),
+  flag('bcrypt-cost', 'number', '10', 'bcrypt cost for password hashes, from 4 to 31'),
 ]);
 
 const monitoring = group('monitoring', [
-  flag('enable-pprof', 'boolean', 'false', 'profiles of Node below /debug/pprof/'),
-  flag('metrics', 'choice', 'basic', 'basic, or extensive with the times of calls', {
+  flag('enable-pprof', 'boolean', 'false', 'serve Node.js profiles under /debug/pprof/'),
+  flag('metrics', 'choice', 'basic', 'basic, or extensive to include gRPC latency histograms', {
     choices: ['basic', 'extensive'],
   }),
-  flag('listen-metrics-urls', 'text', '', 'more URLs to listen on, for /metrics and /health alone'),
-  flag('logger', 'choice', 'zap', 'form of the log', {
+  flag('listen-metrics-urls', 'text', '', 'additional URLs to listen on, for /metrics and /health only'),
+  flag('logger', 'choice', 'zap', 'logger implementation', {
     choices: ['zap', 'capnslog'],
-    idle: 'the log is JSON, line by line',
+    idle: 'Corral has only one logger, which writes JSON lines',
   }),
-  flag('log-outputs', 'text', 'default', 'stderr, stdout, and files'),
+  flag('log-outputs', 'text', 'default', 'where to write the log: a comma-separated list of stderr, stdout and file paths'),
   flag('log-level', 'choice', 'info', 'debug, info, warn or error', {
     choices: ['debug', 'info', 'warn', 'error', 'dpanic', 'panic', 'fatal'],
   }),
-  flag('enable-grpc-gateway', 'boolean', 'true', 'serve JSON below /v3/'),
+  flag('enable-grpc-gateway', 'boolean', 'true', 'serve the JSON gateway under /v3/'),
   flag('log-format', 'choice', 'json', 'json or console', { choices: ['json', 'console'] }),
-  flag('enable-log-rotation', 'boolean', 'false', 'begin new files for the log', {
+  flag('enable-log-rotation', 'boolean', 'false', 'rotate the log file', {
     missing: 'use logrotate with copytruncate',
   }),
-  flag('log-rotation-config-json', 'text', '', 'when to begin one', {
+  flag('log-rotation-config-json', 'text', '', 'log rotation settings', {
     idle: 'the log is not rotated',
   }),
-  flag('debug', 'boolean', 'false', 'of 3.4: log at debug level'),
-  flag('log-output', 'text', '', 'of 3.4: the same as log-outputs'),
-  flag('log-package-levels', 'text', '', 'of 3.4: levels by package'),
+  flag('debug', 'boolean', 'false', 'etcd 3.4 flag: log at debug level'),
+  flag('log-output', 'text', '', 'etcd 3.4 flag: same as log-outputs'),
+  flag('log-package-levels', 'text', '', 'etcd 3.4 flag: log level for each package'),
 ]);
 
 /** Experimental in 3.5, and named so. */
 const newer = group('newer', [
-  flag('feature-gates', 'features', '', `NAME=true, comma separated, of ${featureNames}`, {
+  flag('feature-gates', 'features', '', `comma-separated list of NAME=true or NAME=false. Names: ${featureNames}`, {
     check: readFeatures,
   }),
   renamed(
     'watch-progress-notify-interval',
     'duration',
     '10m',
-    'time between notes to watches that have no events',
+    'interval between progress notifications on idle watches',
   ),
-  renamed('max-learners', 'number', '1', 'most learners at a time; the same for all members'),
+  renamed('max-learners', 'number', '1', 'maximum number of learners; use the same value on all members'),
   ...idle(
     checksItself,
-    ['corrupt-check-time', 'duration', '0s', 'time between comparisons of data'],
-    ['compact-hash-check-time', 'duration', '1m', 'time between comparisons after compactions'],
+    ['corrupt-check-time', 'duration', '0s', 'interval between corruption checks'],
+    ['compact-hash-check-time', 'duration', '1m', 'interval between compaction hash checks'],
   ),
   ...idle(
     noDatabase.idle,
-    ['compaction-batch-limit', 'number', '1000', 'revisions of a step of a compaction'],
-    ['compaction-sleep-interval', 'duration', '0s', 'pause between two steps'],
-    ['memory-mlock', 'boolean', 'false', 'keep the database in memory'],
-    ['bootstrap-defrag-threshold-megabytes', 'number', '0', 'defragment at the start'],
+    ['compaction-batch-limit', 'number', '1000', 'maximum number of revisions in a compaction batch'],
+    ['compaction-sleep-interval', 'duration', '0s', 'pause between compaction batches'],
+    ['memory-mlock', 'boolean', 'false', 'lock the database in memory'],
+    ['bootstrap-defrag-threshold-megabytes', 'number', '0', 'defragment at startup if that frees this many megabytes'],
   ),
-  ...idle('there are no downgrades', [
+  ...idle('Corral does not support downgrades', [
     'downgrade-check-time',
     'duration',
     '5s',
-    'time between looks at a downgrade',
+    'interval between downgrade status checks',
   ]),
   renamed(
     'warning-apply-duration',
     'duration',
     '100ms',
-    'time after which a change or a reading is logged as slow',
+    'log a warning for writes and reads that take longer than this',
   ),
-  ...idle('slow calls are seen in the metrics alone', [
+  ...idle('slow requests appear only in the metrics', [
     'warning-unary-request-duration',
     'duration',
     '300ms',
-    'time after which a call is slow',
+    'log a warning for unary requests that take longer than this',
   ]),
-  ...idle('the log keeps what it has room for', [
+  ...idle('the number and total size of retained entries are fixed', [
     'snapshot-catchup-entries',
     'number',
     '5000',
-    'entries kept for slow members',
+    'number of entries to keep for slow followers',
   ]),
   renamed(
     'peer-skip-client-san-verification',
     'boolean',
     'false',
-    'take peers whatever names their certificates have',
-    { missing: 'give certificates that name the hosts of the peer URLs' },
+    'do not verify the names in peer certificates',
+    { missing: 'use certificates that include the hosts of the peer URLs' },
   ),
-  renamed('enable-distributed-tracing', 'boolean', 'false', 'tracing', { missing: noTracing }),
+  renamed('enable-distributed-tracing', 'boolean', 'false', 'enable distributed tracing', { missing: noTracing }),
   ...idle(
     noTracing,
-    ['distributed-tracing-address', 'text', 'localhost:4317', 'tracing'],
-    ['distributed-tracing-service-name', 'text', 'etcd', 'tracing'],
-    ['distributed-tracing-instance-id', 'text', '', 'tracing'],
-    ['distributed-tracing-sampling-rate', 'number', '0', 'tracing'],
+    ['distributed-tracing-address', 'text', 'localhost:4317', 'address of the tracing collector'],
+    ['distributed-tracing-service-name', 'text', 'etcd', 'service name in traces'],
+    ['distributed-tracing-instance-id', 'text', '', 'instance ID in traces'],
+    ['distributed-tracing-sampling-rate', 'number', '0', 'sampled spans per million'],
   ),
 ]);
 
@@ -316,7 +316,7 @@ const older = group('older', [
     formerly === undefined
       ? []
       : [
-          flag(formerly, 'boolean', String(isOn), `of 3.5: feature ${name}`, {
+          flag(formerly, 'boolean', String(isOn), `etcd 3.5 flag for the feature gate ${name}`, {
             ...(why === undefined ? {} : { idle: why }),
           }),
         ],
@@ -325,11 +325,11 @@ const older = group('older', [
     'experimental-backend-bbolt-freelist-type',
     'text',
     'map',
-    'of 3.4: kind of free list',
+    'etcd 3.4 flag: bbolt freelist type',
     noDatabase,
   ),
-  flag('next-cluster-version-compatible', 'boolean', 'false', 'of 3.4: go back', {
-    idle: 'there is no way back to an older version',
+  flag('next-cluster-version-compatible', 'boolean', 'false', 'etcd 3.4 flag: allow a downgrade from 3.5', {
+    idle: 'Corral does not support downgrades',
   }),
 ]);
 
@@ -339,68 +339,68 @@ const corral = [
       'initial-data',
       'text',
       '',
-      'backup, data folder or snapshot that a new cluster begins with; the same for all members',
+      'backup, data directory or snapshot to initialize a new cluster from; use the same ' + 'data on all members',
     ),
     flag(
       'bump-revision',
       'number',
       '0',
-      'revisions that the v3 keys of -initial-data leave out, so that watches of old clients end',
+      'number to add to the v3 revision of -initial-data, so that watches from the old ' + 'cluster are canceled',
     ),
-    flag('quorum-read', 'choice', 'index', 'index (ReadIndex) or log (an entry, as etcd 2.3)', {
+    flag('quorum-read', 'choice', 'index', 'how quorum reads are served: index (ReadIndex), or log (through a log entry, as in ' + 'etcd 2.3)', {
       choices: ['index', 'log'],
     }),
-    flag('failover', 'choice', 'etcd', 'what clients see of a lost leader: etcd or quick', {
+    flag('failover', 'choice', 'etcd', 'behavior when the leader fails: etcd (requests in flight time out, as in real ' + 'etcd), or quick (they are retried on the new leader)', {
       choices: failovers,
     }),
-    flag('disk-reserve', 'number', '4194304', 'bytes kept for a full disk'),
+    flag('disk-reserve', 'number', '4194304', 'bytes of disk space to reserve for use when the disk is full'),
     flag(
       'watch-history',
       'number',
       '1000',
-      'past events that a watch can begin from; more help who watches what seldom changes',
+      'number of past events that a v2 watch can start from; raise it if clients watch ' + 'keys that rarely change',
     ),
     flag(
       'strict-requests',
       'boolean',
       'false',
-      'refuse bodies that are no form and parameters that do not exist; etcd ignores them',
+      'reject v2 requests with unknown parameters or a body that is not form-encoded; ' + 'etcd ignores both',
     ),
     flag(
       'removed-exit-code',
       'number',
       '0',
-      'exit code of a member that was removed, for supervisors that look at it',
+      'exit code when this member is removed from the cluster, for supervisors that check it',
     ),
   ]),
   ...group(
     'limits',
     (
       [
-        ['head-bytes', 'of request line and headers (else 431; etcd: 1 MiB)'],
-        ['url-bytes', 'of a URL (else 414)'],
-        ['headers', 'of a request (else 431)'],
-        ['form-bytes', 'of a form (else 413; etcd: 10 MiB, else 400)'],
-        ['value-bytes', 'of a value (else 413)'],
-        ['key-bytes', 'of a key (else 414)'],
-        ['key-depth', 'segments of a key (else 414)'],
-        ['nodes', 'in a listing (else 413)'],
-        ['watches', 'open on this member (else 503)'],
-        ['connections-per-address', 'of clients (else closed at once)'],
+        ['head-bytes', 'size of the request line and headers in bytes (status 431 if exceeded; etcd ' + 'allows 1 MiB)'],
+        ['url-bytes', 'URL length in bytes (status 414 if exceeded)'],
+        ['headers', 'number of headers in a request (status 431 if exceeded)'],
+        ['form-bytes', 'form size in bytes (status 413 if exceeded; etcd allows 10 MiB, and returns 400 ' + 'above that)'],
+        ['value-bytes', 'value size in bytes (status 413 if exceeded)'],
+        ['key-bytes', 'key length in bytes (status 414 if exceeded)'],
+        ['key-depth', 'number of path segments in a key (status 414 if exceeded)'],
+        ['nodes', 'number of nodes in a directory listing (status 413 if exceeded)'],
+        ['watches', 'number of open watches on this member (status 503 if exceeded)'],
+        ['connections-per-address', 'number of connections per client address (further ones are closed immediately)'],
       ] as const
-    ).map(([name, most]) => flag(`limit-${name}`, 'number', '0', `most ${most}; 0 = as etcd`)),
+    ).map(([name, most]) => flag(`limit-${name}`, 'number', '0', `maximum ${most}; 0 = same as etcd`)),
   ),
 ];
 
 const last = [
   ...group('unsafe', [
-    flag('force-new-cluster', 'boolean', 'false', 'one-member cluster from existing data'),
-    flag('unsafe-no-fsync', 'boolean', 'false', 'do not wait for the disk', {
-      idle: 'what is acknowledged is always on disk',
+    flag('force-new-cluster', 'boolean', 'false', 'create a one-member cluster from the existing data'),
+    flag('unsafe-no-fsync', 'boolean', 'false', 'do not call fsync', {
+      idle: 'acknowledged writes are always synced to disk',
     }),
   ]),
   ...group('file', [
-    flag('config-file', 'text', '', 'YAML with these flags; then no others count'),
+    flag('config-file', 'text', '', 'YAML configuration file; if set, all other flags and environment variables are ignored'),
   ]),
   ...group('version', [flag('version', 'boolean', 'false', 'print the version and exit')]),
 ];
@@ -456,7 +456,7 @@ const differing: Readonly<Record<string, Partial<Described>>> = {
   'advertise-client-urls': { fallback: oldClients },
   'discovery-fallback': { choices: ['exit', 'proxy'] },
   debug: { help: 'log at debug level' },
-  'log-package-levels': { help: 'levels by package: etcdserver=WARNING,rafthttp=DEBUG' },
+  'log-package-levels': { help: 'log level for each package, such as etcdserver=WARNING,rafthttp=DEBUG' },
 };
 
 /** The defaults of etcd 2.3 that `--defaults=3.6` replaces. */
@@ -481,7 +481,7 @@ const etcd2Flags = [
   ...shared('clustering', 'discovery-proxy', 'discovery-srv', 'strict-reconfig-check'),
   ...proxyFlags,
   ...group('security', [
-    flag('ca-file', 'text', '', 'deprecated: trusted-ca-file and client-cert-auth in one'),
+    flag('ca-file', 'text', '', 'deprecated: sets both trusted-ca-file and client-cert-auth'),
   ]),
   ...shared('security', 'cert-file', 'key-file', 'client-cert-auth', 'trusted-ca-file'),
   ...group('security', [
@@ -489,7 +489,7 @@ const etcd2Flags = [
       'peer-ca-file',
       'text',
       '',
-      'deprecated: peer-trusted-ca-file and peer-client-cert-auth in one',
+      'deprecated: sets both peer-trusted-ca-file and peer-client-cert-auth',
     ),
   ]),
   ...shared('security', 'peer-cert-file', 'peer-key-file', 'peer-client-cert-auth'),
@@ -498,22 +498,22 @@ const etcd2Flags = [
   ...shared('unsafe', 'force-new-cluster'),
   ...shared('profiling', 'enable-pprof'),
   ...group('experimental', [
-    flag('experimental-v3demo', 'boolean', 'false', 'v3 API', needsV3),
-    flag('experimental-gRPC-addr', 'text', '127.0.0.1:2378', 'v3 API address', needsV3),
-    flag('experimental-auto-compaction-retention', 'number', '0', 'v3 API', needsV3),
+    flag('experimental-v3demo', 'boolean', 'false', 'enable the v3 demo API', needsV3),
+    flag('experimental-gRPC-addr', 'text', '127.0.0.1:2378', 'address of the v3 demo API', needsV3),
+    flag('experimental-auto-compaction-retention', 'number', '0', 'hours of v3 history to keep', needsV3),
   ]),
   ...group('corral', [
     flag(
       'enable-v3',
       'boolean',
       'false',
-      'serve the v3 API too, on the same ports, and take the flags of etcd 3.6',
+      'also serve the v3 API on the same ports, and accept the flags of etcd 3.6',
     ),
     flag(
       'defaults',
       'choice',
       '2.3',
-      '2.3, or 3.6: strict-reconfig-check is on, and clients are served only after a first quorum',
+      'etcd version whose defaults apply: 2.3 or 3.6. With 3.6, strict-reconfig-check is ' + 'on, and the member serves clients only after it has first reached a quorum',
       { choices: ['2.3', '3.6'] },
     ),
   ]),
@@ -547,7 +547,7 @@ export const etcd2WithV3: Program = {
     ...etcd.flags
       .filter(({ name, missing }) => !isOfEtcd2.has(name) && missing === undefined)
       .map((one) =>
-        one.name === 'enable-v2' ? { ...one, fallback: 'true', idle: 'it is always served' } : one,
+        one.name === 'enable-v2' ? { ...one, fallback: 'true', idle: 'etcd2 always serves the v2 API' } : one,
       ),
   ],
 };

@@ -62,7 +62,7 @@ export function readV3Settings(text: (flag: string) => string): V3Settings {
 function readAuth(number: (name: string) => number | undefined): V3Settings['auth'] {
   const [tokenSeconds, bcryptCost] = [number('auth-token-ttl'), number('bcrypt-cost')];
   if (bcryptCost !== undefined && (bcryptCost < 4 || bcryptCost > 31)) {
-    throw new Refused(1, `-bcrypt-cost=${bcryptCost} is no value: write a number from 4 to 31`);
+    throw new Refused(1, `-bcrypt-cost=${bcryptCost} is invalid: use a number from 4 to 31`);
   }
   // As in etcd, 0 is the default.
   return told({ tokenSeconds: tokenSeconds === 0 ? undefined : tokenSeconds, bcryptCost });
@@ -85,8 +85,8 @@ function readCompaction(mode: string, text: string): AutoCompaction | undefined 
   if (mode === 'revision' && whole !== undefined) return { mode, revisions: whole };
   const periodMs = whole === undefined ? parseGoDuration(text) : whole * 3_600_000;
   if (mode === 'revision' || periodMs === undefined || periodMs < 0) {
-    const wanted = mode === 'revision' ? 'a number of revisions' : 'hours, or a time such as 5m';
-    throw new Refused(1, `-auto-compaction-retention=${text} is no value: write ${wanted}`);
+    const wanted = mode === 'revision' ? 'a number of revisions' : 'a number of hours, or a duration such as 5m';
+    throw new Refused(1, `-auto-compaction-retention=${text} is invalid: use ${wanted}`);
   }
   return periodMs === 0 ? undefined : { mode: 'periodic', periodMs };
 }

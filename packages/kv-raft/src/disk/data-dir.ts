@@ -100,7 +100,7 @@ export function lockDataDir(options: DataDirOptions): { release(): void } {
   const { mode } = statSync(dataDir);
   if ((mode & 0o077) !== 0) {
     const found = (mode & 0o777).toString(8);
-    logger.warn('the data directory is open to others; 0700 is advised', { dataDir, mode: found });
+    logger.warn('the data directory is accessible to other users; mode 0700 is recommended', { dataDir, mode: found });
   }
   try {
     return lockDirectory(dataDir, pid);
@@ -119,7 +119,7 @@ export async function createMember(options: DataDirOptions, member: NewMember): 
     await buildMember(options, member);
   } catch (error) {
     if (error instanceof DiskError) throw error;
-    throw accessError('begin a member in', options.dataDir, error);
+    throw accessError('create a member in', options.dataDir, error);
   }
 }
 
@@ -197,9 +197,7 @@ async function refuseOtherLog(fs: DiskFs, folder: string, member: NewMember): Pr
   if (!own || !untouched || entries.lastIndex - entries.baseIndex !== member.entries.length) {
     throw new DiskError(
       'E_WAL_FOREIGN',
-      `the log folder ${folder} holds the log of member ${identity.memberId} of cluster ` +
-        `${identity.clusterId}, but the data directory holds no member. Give back the data ` +
-        'directory that belongs to this log, or name an empty log folder',
+      `the log directory ${folder} contains the log of member ${identity.memberId} of ` + `cluster ${identity.clusterId}, but the data directory contains no member. Restore ` + 'the data directory that belongs to this log, or specify an empty log directory',
       { details: { folder } },
     );
   }
@@ -222,7 +220,7 @@ export async function openMember(
     }
     // A start writes, too.
     if (await reserve.release()) continue;
-    if (!isTold) logger.warn('disk is full: the member starts when there is space', { dataDir });
+    if (!isTold) logger.warn('disk is full: the member will start when space is available', { dataDir });
     await clock.sleep(spaceLookMs);
   }
 }
@@ -349,8 +347,7 @@ async function removeUnfinished(fs: DiskFs, folder: string): Promise<void> {
 function snapshotMissing(folder: string, snapFolder: string, replay: Replay): DiskError {
   return new DiskError(
     'E_SNAPSHOT_MISSING',
-    `the log in ${folder} starts at entry ${replay.entries.baseIndex + 1} and no valid snapshot in ` +
-      `${snapFolder} covers what came before. This member does not start: remove it ${beginAnew}`,
+    `the log in ${folder} starts at entry ${replay.entries.baseIndex + 1} and no valid ` + `snapshot in ${snapFolder} covers the earlier entries. This member cannot start: ` + `remove it ${beginAnew}`,
     { details: { folder, snapFolder, baseIndex: replay.entries.baseIndex } },
   );
 }
@@ -370,7 +367,7 @@ async function clearTornTail(
   } finally {
     await file.close();
   }
-  logger.warn('cleared the torn tail of the log; it was never acknowledged', {
+  logger.warn('removed an incomplete record from the end of the log; it was never acknowledged', {
     path,
     offset,
     bytes,
@@ -407,7 +404,7 @@ export async function newestSnapshot(
     } catch (error) {
       if (!(error instanceof DiskError) || error.code === 'E_WAL_FOREIGN') throw error;
       await fs.rename(path, `${path}.broken`);
-      logger.error('a snapshot is damaged; trying the one before', {
+      logger.error('a snapshot is damaged; trying the previous one', {
         path,
         error: errorMessage(error),
       });

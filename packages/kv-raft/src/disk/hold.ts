@@ -28,7 +28,7 @@ export async function holdDataDir(options: DataDirOptions, onLost?: OnLost): Pro
       if (!isFull || inspectDataDir(dataDir).content !== 'member') throw error;
     }
     if (await makeRoom(options)) continue;
-    if (!isTold) logger.warn('disk is full: the member starts when there is space', { dataDir });
+    if (!isTold) logger.warn('disk is full: the member will start when space is available', { dataDir });
     await clock.sleep(spaceLookMs);
   }
 }

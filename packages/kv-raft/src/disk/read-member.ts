@@ -28,8 +28,7 @@ export async function readMember(
       if (snapshot === undefined && replay.entries.baseIndex > 0) {
         throw new DiskError(
           'E_SNAPSHOT_MISSING',
-          `the log in ${walFolder} starts at entry ${replay.entries.baseIndex + 1} and no valid snapshot ` +
-            `in ${snapFolder} covers what came before. Back up another member`,
+          `the log in ${walFolder} starts at entry ${replay.entries.baseIndex + 1} and ` + `no valid snapshot in ${snapFolder} covers the earlier entries. Back up ` + 'another member',
         );
       }
       return { hardState: replay.hardState, snapshot, entries: replay.entries.after(0) };
@@ -37,11 +36,10 @@ export async function readMember(
       if (attempt < attemptsMax) continue;
       if (error instanceof DiskError) throw error;
       const what =
-        systemErrorCode(error) === 'ENOENT' ? 'there is no member' : 'it is not readable';
+        systemErrorCode(error) === 'ENOENT' ? 'it contains no member' : 'it is not readable';
       throw new DiskError(
         'E_DATA_DIR_ACCESS',
-        `cannot back up ${from.dataDir}: ${what} (${errorMessage(error)}). Name the data directory ` +
-          'of a member with --data-dir, and its log with --wal-dir where that lies elsewhere',
+        `cannot back up ${from.dataDir}: ${what} (${errorMessage(error)}). Pass the data ` + 'directory of a member with --data-dir, and use --wal-dir if its log is stored ' + 'elsewhere',
         { cause: error, details: { path: from.dataDir } },
       );
     }

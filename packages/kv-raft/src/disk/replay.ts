@@ -90,18 +90,18 @@ export async function replayLog(fs: ReadingFs, folder: string, coveredIndex = 0)
       crc: head.previousCrc,
     };
     const name = segmentName(head.number, head.firstIndex);
-    if (name !== segment.name) throw damage(path, 0, state, `it was written as ${name}`);
+    if (name !== segment.name) throw damage(path, 0, state, `its original name was ${name}`);
     refuseForeign(path, head.identity, state.identity);
     if (head.previousCrc !== state.crc) {
       // The rest that a crash left behind the last record was cleared, but comes back if the sync of that failed:
       // so it counts only where the next segment does not go on from that record.
       if (before.used > end.offset) throw damagedRecord(end, state);
-      throw damage(path, 0, state, 'it does not continue the segment before it');
+      throw damage(path, 0, state, 'it does not continue the previous segment');
     }
     end = readSegment(path, file.bytes, state);
   }
   if (state === undefined) {
-    throw new DiskError('E_WAL_DAMAGED', `${folder} holds no log segment`);
+    throw new DiskError('E_WAL_DAMAGED', `${folder} contains no log segment`);
   }
   const { identity, hardState, entries, markers, sequence, crc } = state;
   const { offset, lastRecordOffset } = end;
@@ -114,8 +114,7 @@ function refuseForeign(path: string, found: Identity, before: Identity): void {
   if (found.clusterId === before.clusterId && found.memberId === before.memberId) return;
   throw new DiskError(
     'E_WAL_FOREIGN',
-    `${path} belongs to member ${found.memberId} of cluster ${found.clusterId}, the segments before ` +
-      `it to member ${before.memberId} of cluster ${before.clusterId}. Put the right files back`,
+    `${path} belongs to member ${found.memberId} of cluster ${found.clusterId}, but the ` + `earlier segments belong to member ${before.memberId} of cluster ` + `${before.clusterId}. Restore the correct files`,
   );
 }
 
@@ -130,9 +129,7 @@ async function listSegments(fs: ReadingFs, folder: string): Promise<SegmentInfo[
     if (before === undefined || segment.number === before.number + 1) continue;
     throw new DiskError(
       'E_WAL_DAMAGED',
-      `a segment is missing in ${folder} between ${before.name} and ${segment.name}. Entries that ` +
-        'this member acknowledged may be lost, so it does not start. Put the file back, or remove ' +
-        `this member ${beginAnew}`,
+      `a segment is missing in ${folder} between ${before.name} and ${segment.name}. ` + 'Entries that this member acknowledged may be lost, so it cannot start. Restore ' + `the file, or remove this member ${beginAnew}`,
     );
   }
   return segments;
@@ -166,12 +163,12 @@ function tornTail(end: SegmentEnd, { bytes, used }: FileContent, state: State): 
   const isClean = used <= offset;
   // Its size was durable before it got its name. Where no zeros are left, records may be missing.
   if (bytes.length < segmentBytes && (!isClean || bytes.length < offset + recordBeginBytes)) {
-    throw damage(path, offset, state, `it is cut off: it had ${segmentBytes} bytes`);
+    throw damage(path, offset, state, `it is truncated: its original size was ${segmentBytes} bytes`);
   }
   if (isClean) return undefined;
   if (readRecord(bytes, offset) !== undefined) {
     // Whole, but not what belongs here: no crash leaves that.
-    throw damage(path, offset, state, 'the record there does not continue the one before it');
+    throw damage(path, offset, state, 'the record there does not continue the previous one');
   }
   const later = findLaterRecord(bytes, offset, state.sequence);
   if (later !== undefined) throw damagedRecord(end, state, later);
@@ -192,7 +189,7 @@ function applyRecord(record: WalRecord, state: State): number {
     return 0;
   }
   if (record.type !== recordType.batch) {
-    throw new Error(`the record has type ${record.type}, which this server does not know`);
+    throw new Error(`the record has the unknown type ${record.type}`);
   }
   const batch = decodeBatch(record.payload);
   if (batch.installed !== undefined) {
@@ -202,7 +199,7 @@ function applyRecord(record: WalRecord, state: State): number {
   }
   for (const block of batch.blocks) state.entries.add(block);
   const { hardState = state.hardState, segmentBytes = 0 } = batch;
-  if (hardState.term < state.hardState.term) throw new Error('the term goes backwards');
+  if (hardState.term < state.hardState.term) throw new Error('the term decreases');
   state.hardState = hardState;
   return segmentBytes;
 }
@@ -219,7 +216,7 @@ function findLaterRecord(bytes: Buffer, begin: number, sequence: number): number
 }
 
 function damagedRecord({ path, offset }: SegmentEnd, state: State, later?: number): DiskError {
-  const follows = later === undefined ? '' : `, and a good one follows at offset ${later}`;
+  const follows = later === undefined ? '' : `, and a valid record follows at offset ${later}`;
   return damage(path, offset, state, `the record there is damaged${follows}`);
 }
 
@@ -233,8 +230,7 @@ function damage(
   const last = state.entries.lastIndex;
   return new DiskError(
     'E_WAL_DAMAGED',
-    `${path} is damaged at offset ${offset}: ${why}. Entries up to ${last} are readable; later ones ` +
-      'that this member acknowledged may be lost, so it does not start. Remove this member ' +
+    `${path} is damaged at offset ${offset}: ${why}. Entries up to ${last} are readable; ` + 'later entries that this member acknowledged may be lost, so it cannot start. Remove ' + 'this member ' +
       beginAnew,
     { cause, details: { path, offset, lastReadableIndex: last } },
   );

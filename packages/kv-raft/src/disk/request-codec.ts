@@ -145,7 +145,7 @@ export function decodeRequest(data: Uint8Array): V2Request {
     if (kind === 'delete' || kind === 'compareAndDelete') return decodeDelete(kind, bytes);
     return decodeWrite(kind, bytes);
   } catch (error) {
-    throw new RequestCodecError('E_REQUEST_BYTES', 'a log entry holds no readable command', {
+    throw new RequestCodecError('E_REQUEST_BYTES', 'a log entry contains no readable command', {
       cause: error,
     });
   }
@@ -267,7 +267,7 @@ function asBuffer(data: Uint8Array): Buffer {
 }
 
 function cutOff(bytes: Buffer): RequestCodecError {
-  return new RequestCodecError('E_REQUEST_BYTES', 'a log entry holds no readable command', {
+  return new RequestCodecError('E_REQUEST_BYTES', 'a log entry contains no readable command', {
     details: { bytes: bytes.length },
   });
 }

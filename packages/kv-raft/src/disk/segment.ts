@@ -66,12 +66,11 @@ export function decodeSegmentHead(bytes: Buffer, path: string): SegmentHead {
   if (format > entryLevel.learners) {
     throw new DiskError(
       'E_WAL_VERSION',
-      `${path} has format ${format}; this server reads formats up to ${entryLevel.learners}. Use the ` +
-        'server that wrote it; a file "needs-corral-..." in the data directory names it',
+      `${path} has format ${format}; this server reads formats up to ` + `${entryLevel.learners}. Use the version of Corral that wrote it; the file ` + '"needs-corral-..." in the data directory names that version',
     );
   }
   if (crc32(bytes.subarray(0, 52)) !== bytes.readUInt32BE(52)) {
-    throw damaged(path, 'the checksum of its head does not match');
+    throw damaged(path, 'the checksum of its header does not match');
   }
   return {
     format,
@@ -89,8 +88,7 @@ export function decodeSegmentHead(bytes: Buffer, path: string): SegmentHead {
 function damaged(path: string, why: string): DiskError {
   return new DiskError(
     'E_WAL_DAMAGED',
-    `${path} is damaged: ${why}. Entries that this member acknowledged may be lost, so it does ` +
-      `not start. Remove this member ${beginAnew}`,
+    `${path} is damaged: ${why}. Entries that this member acknowledged may be lost, so ` + `it cannot start. Remove this member ${beginAnew}`,
   );
 }
 
@@ -98,13 +96,11 @@ function damaged(path: string, why: string): DiskError {
 function foreign(path: string, bytes: Buffer): DiskError {
   const writer =
     bytes.indexOf(etcdLogBegin) === 8
-      ? 'etcd itself wrote it'
-      : 'damage, or another program wrote it';
+      ? 'it was written by real etcd'
+      : 'it is damaged, or was written by another program';
   return new DiskError(
     'E_WAL_DAMAGED',
-    `${path} is no log of this server: it does not begin like a segment (${writer}). Nothing was ` +
-      'changed. Copy the data directory before you try anything with it; then start the program ' +
-      'that wrote it, or give this member another data directory',
+    `${path} is not a Corral log: it has no valid segment header (${writer}). Nothing ` + 'was changed. Copy the data directory before you attempt a repair; then start the ' + 'program that wrote it, or use a different data directory for this member',
     { details: { path } },
   );
 }

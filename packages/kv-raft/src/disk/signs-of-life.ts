@@ -83,7 +83,7 @@ export async function showsLife(name: string, watching: Watching): Promise<boole
   const { clock, logger } = watching;
   const first = beatOf(path);
   if (first === undefined) return false;
-  logger.info('waiting to see whether the last process that used this folder still lives', {
+  logger.info('waiting to see whether the last process that used this directory is still running', {
     sign: path,
     longestMs: beatLostMs,
   });
@@ -100,7 +100,7 @@ export async function showsLife(name: string, watching: Watching): Promise<boole
 export function nameOfProcess(sign: string): string {
   const [pid, space] = sign.split('.').slice(-4);
   if (space === processSpace()) return `process ${pid ?? ''}`;
-  return `process ${pid ?? ''} of another container or machine`;
+  return `process ${pid ?? ''} in another container or on another machine`;
 }
 
 export function pidOf(sign: string): number {

@@ -84,12 +84,12 @@ export async function* readSnapshotFile(
   const next = inBlocks(file);
   try {
     const start = await next(magic.length);
-    if (!start.equals(magic)) throw damaged(path, 'it does not begin like a snapshot');
+    if (!start.equals(magic)) throw damaged(path, 'it has no valid snapshot header');
     let offset = magic.length;
     let crc = extendCrc(0, magic);
     for (;;) {
       const head = await next(chunkHeadBytes);
-      if (head.length < chunkHeadBytes) throw damaged(path, 'it ends too early');
+      if (head.length < chunkHeadBytes) throw damaged(path, 'it is truncated');
       const length = head.readUInt32BE(0);
       const type = head.readUInt8(8);
       if (length > chunkBytesMax) throw damaged(path, `a chunk of ${length} bytes is not allowed`);
@@ -162,7 +162,7 @@ function readMeta(path: string, body: Buffer, identity: Identity): SnapshotMeta 
   try {
     content = JSON.parse(body.toString('utf8')) as typeof content;
   } catch {
-    throw damaged(path, 'its description is not readable');
+    throw damaged(path, 'its metadata is not readable');
   }
   if (content.identity.clusterId !== identity.clusterId) {
     throw new DiskError(
@@ -171,7 +171,7 @@ function readMeta(path: string, body: Buffer, identity: Identity): SnapshotMeta 
     );
   }
   if (basename(path) !== snapshotName(content.meta)) {
-    throw damaged(path, `it was written as ${snapshotName(content.meta)}`);
+    throw damaged(path, `its original name was ${snapshotName(content.meta)}`);
   }
   return content.meta;
 }

@@ -109,10 +109,10 @@ function parseHead(first: IteratorResult<Uint8Array>): SnapshotHead {
     if (first.done === true) throw new Error('empty');
     head = JSON.parse(Buffer.from(first.value).toString('utf8')) as SnapshotHead;
   } catch (error) {
-    throw unreadable('it has no readable head', error);
+    throw unreadable('its header is not readable', error);
   }
   if (head.format === formats.v2Alone || head.format === formats.sections) return head;
-  throw unreadable(`its format ${head.format} is that of a later version: start that one`);
+  throw unreadable(`its format ${head.format} is from a newer version of Corral: use that version`);
 }
 
 function unreadable(why: string, cause?: unknown): SnapshotContentError {

@@ -23,7 +23,7 @@ export async function beginMember(
     return;
   }
   if (initialData !== undefined) {
-    options.logger.warn('-initial-data has no effect: the cluster that this member joins has data');
+    options.logger.warn('-initial-data has no effect: this member is joining an existing cluster');
   }
   await createMember(options, firstLog(plan));
 }
@@ -40,8 +40,7 @@ async function beginWithData(
     (error: unknown) => {
       throw new InitialDataError(
         'E_INITIAL_DATA',
-        `cannot begin with the data in ${path}: ${errorMessage(error)}. -initial-data takes a backup, the ` +
-          'data folder of a member, or a snapshot of the v3 API',
+        `cannot initialize the cluster from ${path}: ${errorMessage(error)}. ` + '-initial-data accepts a backup, the data directory of a member, or a v3 snapshot',
         { cause: error, details: { path } },
       );
     },
@@ -49,12 +48,12 @@ async function beginWithData(
   if (data.v3 !== undefined && !enableV3) {
     throw new InitialDataError(
       'E_INITIAL_DATA',
-      `${path} has keys of the v3 API: start all members with -enable-v3`,
+      `${path} contains v3 keys: start all members with -enable-v3`,
       { details: { path } },
     );
   }
   await beginWith(options, contentFor(data, plan));
-  logger.info('the cluster begins with data', { path, v2Index: data.store.index });
+  logger.info('initializing the cluster from existing data', { path, v2Index: data.store.index });
 }
 
 /** One entry per first member, the same on all of them. */

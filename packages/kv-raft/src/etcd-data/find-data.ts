@@ -38,9 +38,9 @@ export async function findData(path: string, work: string): Promise<string> {
     return statSync(path).isDirectory() ? findFolder(path, work) : await findSnapshot(path, work);
   } catch (error) {
     if (error instanceof EtcdDataError) throw error;
-    if (systemErrorCode(error) === 'ENOENT') throw noData(`there is no ${path}`, path);
+    if (systemErrorCode(error) === 'ENOENT') throw noData(`${path} does not exist`, path);
     const why =
-      systemErrorCode(error) === 'EACCES' ? 'this user has no permission' : errorMessage(error);
+      systemErrorCode(error) === 'EACCES' ? 'permission denied' : errorMessage(error);
     throw new EtcdDataError('E_ETCD_ACCESS', `${path} cannot be read: ${why}`, {
       cause: error,
       details: { path },
@@ -54,16 +54,16 @@ async function findSnapshot(path: string, work: string): Promise<string> {
     snapshot = join(work, snapshotName);
     const target = createWriteStream(snapshot, { mode: 0o600 });
     await pipeline(createReadStream(path), createGunzip(), target).catch((error: unknown) => {
-      throw damaged(`${path} cannot be unpacked: ${errorMessage(error)}`, path);
+      throw damaged(`${path} cannot be decompressed: ${errorMessage(error)}`, path);
     });
   }
   const begin = beginOf(snapshot);
   if (begin === '') throw damaged(`${path} is empty`, path);
   const archive = archives.find(({ at, bytes }) => begin.startsWith(bytes, at * 2));
   if (archive !== undefined) {
-    throw noData(`${path} is an archive of ${archive.name}: unpack it first`, path);
+    throw noData(`${path} is a ${archive.name} archive: extract it first`, path);
   }
-  if (statSync(snapshot).size < pageBytes) throw noData(`${path} is no snapshot of etcd`, path);
+  if (statSync(snapshot).size < pageBytes) throw noData(`${path} is not an etcd snapshot`, path);
   return snapshot;
 }
 
@@ -90,11 +90,11 @@ function findFolder(path: string, work: string): string {
   const below = names.filter((name) => existsSync(join(path, name, 'member')));
   if (below.length > 0) {
     const found = below.map((name) => join(path, name));
-    throw noData(`${path} has folders of members in it: name one of them`, path, found);
+    throw noData(`${path} contains the data directories of members: specify one of them`, path, found);
   }
   const why = names.includes('proxy')
-    ? 'is the folder of a proxy, which has no keys'
-    : `has no data of etcd: neither a folder "member" nor a file ${snapshotName} is in it`;
+    ? 'is the data directory of a proxy, which has no keys'
+    : `contains no etcd data: it has neither a "member" directory nor a ${snapshotName} file`;
   throw noData(`${path} ${why}`, path);
 }
 
@@ -102,7 +102,7 @@ function findFolder(path: string, work: string): string {
 function checkMember(path: string, member: string): string {
   if (!existsSync(join(member, 'wal'))) {
     // It lies elsewhere where etcd has --wal-dir.
-    throw damaged(`${path} lacks the log of its member: there is no ${join(member, 'wal')}`, path);
+    throw damaged(`${path} has no write-ahead log: ${join(member, 'wal')} does not exist`, path);
   }
   for (const folder of ['wal', 'snap'].map((name) => join(member, name)).filter(existsSync)) {
     for (const name of readdirSync(folder)) accessSync(join(folder, name), constants.R_OK);

@@ -64,14 +64,14 @@ export async function readEtcdLog(folder: string, after: number): Promise<EtcdLo
   }
   const { metadata, hardState, entries } = state;
   if (metadata === undefined) {
-    throw new EtcdDataError('E_ETCD_DAMAGED', `${folder} does not say whose log it is${advice}`);
+    throw new EtcdDataError('E_ETCD_DAMAGED', `the log in ${folder} has no member metadata${advice}`);
   }
   const commit = hardState?.commit ?? 0;
   const last = entries.at(-1)?.index ?? after;
   if (commit > last) {
     throw new EtcdDataError(
       'E_ETCD_DAMAGED',
-      `the log in ${folder} ends at entry ${last}, though entry ${commit} was committed${advice}`,
+      `the log in ${folder} ends at entry ${last}, but entry ${commit} was committed${advice}`,
     );
   }
   return {
@@ -86,7 +86,7 @@ export async function readEtcdLog(folder: string, after: number): Promise<EtcdLo
 
 /** What to do about damage. */
 export const advice =
-  '. Nothing was changed. Take the data directory of another member, or a backup';
+  '. Nothing was changed. Use the data directory of another member, or a backup';
 
 /** The segments that hold what comes behind `after`. */
 async function segmentsFrom(folder: string, after: number): Promise<readonly Segment[]> {
@@ -100,7 +100,7 @@ async function segmentsFrom(folder: string, after: number): Promise<readonly Seg
     ({ number }, i) => i > 0 && number !== (segments[i - 1]?.number ?? 0) + 1,
   );
   if (from >= 0 && hole < 0) return segments;
-  const where = from < 0 ? `behind entry ${after}` : `before ${segments[hole]?.name ?? ''}`;
+  const where = from < 0 ? `after entry ${after}` : `before ${segments[hole]?.name ?? ''}`;
   throw new EtcdDataError('E_ETCD_DAMAGED', `a log file is missing in ${folder} ${where}${advice}`);
 }
 
@@ -113,7 +113,7 @@ function readSegment(bytes: Buffer, path: string, state: State, isLast: boolean)
     if (length === 0 && begin <= bytes.length) return undefined;
     const end = begin + length + padding;
     try {
-      if (end > bytes.length) throw new Error('the record there is cut off');
+      if (end > bytes.length) throw new Error('the record there is truncated');
       applyRecord(bytes.subarray(begin, begin + length), state);
     } catch (error) {
       const isTorn = end > bytes.length || hasEmptySector(bytes, begin, end);
@@ -146,7 +146,7 @@ function applyRecord(record: Buffer, state: State): void {
   const { type, crc: wanted } = recordHead.decode(record);
   if (type === recordType.crc) {
     // Begins each segment, with the checksum that the one before ended with.
-    if (state.crc !== 0 && wanted !== state.crc) throw new Error('it does not go on there');
+    if (state.crc !== 0 && wanted !== state.crc) throw new Error('it does not continue the previous log file');
     state.crc = wanted;
     return;
   }

@@ -18,8 +18,7 @@ import type { EtcdData } from './state.js';
 export function elsewhere({ dataDir, walDir }: MemberFolders): string {
   const wal = walDir === undefined ? '' : ` --wal-dir ${walDir}`;
   return (
-    `choose another place: "etcd2 backup --data-dir ${dataDir}${wal} --backup-dir DIR", then start ` +
-    'with --data-dir DIR --force-new-cluster, the latter once'
+    `copy it to another location: run "etcd2 backup --data-dir ${dataDir}${wal} ` + '--backup-dir DIR", then start with --data-dir DIR, and add --force-new-cluster for ' + 'the first start only'
   );
 }
 
@@ -30,8 +29,7 @@ export function refuseOtherDisk(folders: MemberFolders): void {
     if (statSync(path).dev === statSync(dirname(resolve(path))).dev) continue;
     throw new EtcdDataError(
       'E_ETCD_PLACE',
-      `${path} holds data of a real etcd, which would be taken over into ${resolve(path)}.corral, but ` +
-        `that is on another file system. To go over, ${elsewhere(folders)}`,
+      `${path} contains data of a real etcd, which would be imported into ` + `${resolve(path)}.corral, but that path is on another file system. To migrate the ` + `data, ${elsewhere(folders)}`,
       { details: { path } },
     );
   }
@@ -42,7 +40,7 @@ export function refuseRunning(folders: MemberFolders): void {
   if (!isInUse(memberFolders(folders).wal)) return;
   throw new EtcdDataError(
     'E_ETCD_RUNNING',
-    `a real etcd runs on ${folders.dataDir}: its log is locked. Stop it first; its data stays as it is`,
+    `a real etcd is using ${folders.dataDir}: its log is locked. Stop it first; its data ` + 'will not be modified',
     { details: { dataDir: folders.dataDir } },
   );
 }
@@ -60,7 +58,7 @@ export function refuseMembers(dataDir: string, data: EtcdData): void {
     const text = `${dataDir} is a backup of ${etcd}, or its member was removed from its cluster`;
     throw new EtcdDataError(
       'E_ETCD_MEMBERS',
-      `${text}. To begin a cluster of one with it, ${once}`,
+      `${text}. To create a one-member cluster from it, ${once}`,
     );
   }
   const commands = others.map(({ id, name, peerUrls }) => {
@@ -68,10 +66,7 @@ export function refuseMembers(dataDir: string, data: EtcdData): void {
   });
   throw new EtcdDataError(
     'E_ETCD_MEMBERS',
-    `${dataDir} is the data of one of ${data.members.length} members of ${etcd}, and each would begin ` +
-      `a cluster of its own. To go over, stop them all, ${once} on the directory of one that was up to ` +
-      `date, then for each of the others run ${commands.join(' or ')} and start it with a new data ` +
-      'directory and the settings that this prints',
+    `${dataDir} belongs to one of ${data.members.length} members of ${etcd}, and each ` + `member would create a separate cluster. To migrate, stop all members, and ${once} ` + 'on the directory of a member that was up to date. Then, for each other member, run ' + `${commands.join(' or ')} and start the member with a new data directory and the ` + 'settings that the command prints',
     { details: { dataDir, members: data.members.length } },
   );
 }
@@ -107,16 +102,13 @@ export async function refuseChanged(
     // The original may go once its data is here.
     if (systemErrorCode(error) === 'ENOENT') return;
     logger.warn(
-      `cannot tell whether a real etcd wrote to ${from.dataDir} after its data had been taken over into ` +
-        `${dataDir}, where this member goes on: ${reasonOf(error).replace(advice, '')}. If it did, ` +
-        'those writes are missing here',
+      `cannot determine whether a real etcd wrote to ${from.dataDir} after its data was ` + `imported into ${dataDir}, which this member uses: ` + `${reasonOf(error).replace(advice, '')}. If it did, this member does not have ` + 'those writes',
     );
   }
   if (change === undefined) return;
   throw new EtcdDataError(
     'E_ETCD_CHANGED',
-    `${from.dataDir} holds ${change} that are not in ${dataDir}, where its data had been taken over. ` +
-      `To go on without them, start with --data-dir ${dataDir}; to begin anew with them, move that away`,
+    `${from.dataDir} contains ${change} that are not in ${dataDir}, where its data was ` + `imported earlier. To continue without them, start with --data-dir ${dataDir}. To ` + `import the data again and include them, move ${dataDir} away`,
     { details: { dataDir: from.dataDir } },
   );
 }

@@ -35,11 +35,11 @@ export async function runRestore(
   const [path, extra] = read.ok ? read.flags.rest : [];
   if (!read.ok || path === undefined || extra !== undefined) {
     const why = read.ok
-      ? 'one snapshot or data folder has to be named'
+      ? 'specify exactly one snapshot or data directory'
       : goFlagsMessage(read.problem);
     const switches = [compacted, skipHash].map((name) => `--${name}`);
     const usage = [...names.map((name) => `--${name} VALUE`), ...switches].join('] [');
-    stderr(`${why}\nusage: etcd2 restore [${usage}] FILE|FOLDER\n`);
+    stderr(`${why}\nusage: etcd2 restore [${usage}] FILE|DIR\n`);
     return 2;
   }
   const { values } = read.flags;
@@ -84,10 +84,10 @@ export async function runRestore(
 function problemOfBump(text: string, isCompacted: boolean): string | undefined {
   const most = 2 ** 52;
   if (!/^\d+$/.test(text) || Number(text) > most) {
-    return `invalid value "${text}" for --${bump}: it takes a number from 0 to ${most}`;
+    return `invalid value "${text}" for --${bump}: must be a number from 0 to ${most}`;
   }
   if (Number(text) > 0 === isCompacted) return undefined;
   return isCompacted
-    ? `--${compacted} needs --${bump} N: how many revisions are left out, such as 1000000000`
-    : `--${bump} needs --${compacted}: watches of old clients end only where the past is compacted`;
+    ? `--${compacted} needs --${bump} N: the number to add to the revision, such as 1000000000`
+    : `--${bump} needs --${compacted}: watches from the old cluster are canceled only if ` + 'the earlier revisions are compacted';
 }

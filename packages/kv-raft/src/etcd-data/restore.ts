@@ -73,7 +73,7 @@ function refuseUsed(flag: string, folder: string): void {
 function usedError(flag: string, folder: string): EtcdDataError {
   return new EtcdDataError(
     'E_ETCD_PLACE',
-    `${flag} "${folder}" exists. Name a folder that is not there with --${flag}`,
+    `${flag} "${folder}" exists. Use --${flag} to specify a new directory`,
     { details: { folder } },
   );
 }
@@ -83,8 +83,7 @@ function refuseWithoutHash(path: string): void {
   if (found.isDirectory() || found.size % sectorBytes === hashBytes) return;
   throw new EtcdDataError(
     'E_ETCD_DAMAGED',
-    `snapshot missing hash but --skip-hash-check=false: ${path} is cut off, or no snapshot. Only the ` +
-      'database of a data folder (member/snap/db) has none: restore that with --skip-hash-check',
+    `snapshot missing hash but --skip-hash-check=false: ${path} is truncated or is not a ` + 'snapshot. The database in a data directory (member/snap/db) has no hash: to restore ' + 'that file, add --skip-hash-check',
     { details: { path } },
   );
 }

@@ -25,7 +25,7 @@ export async function newestEtcdSnapshot(
     try {
       return readSnapshot(await readFile(path));
     } catch (error) {
-      const text = 'a snapshot of etcd is damaged; trying the one before';
+      const text = 'an etcd snapshot is damaged; trying the previous one';
       logger.warn(text, { path, error: reasonOf(error) });
     }
   }

@@ -34,7 +34,7 @@ export function memberFolders({ dataDir, walDir }: EtcdFolders): {
 /** The newest version whose data is known here. */
 const newest = { major: 3, minor: 7 } as const;
 const throughApi =
-  '. Nothing was changed: copy the keys through the API of that etcd (etcdctl make-mirror)';
+  '. Nothing was changed. Copy the keys through the API of that etcd (etcdctl make-mirror)';
 const entryType = { normal: 0, change: 1 } as const;
 const confChange = new MessageType('ConfChange', {
   type: int(2),
@@ -52,7 +52,7 @@ export class EtcdState {
   apply(entry: EtcdEntry): void {
     if (entry.type === entryType.normal) this.#applyRequest(entry.data);
     else if (entry.type === entryType.change) this.#applyChange(confChange.decode(entry.data));
-    else throw new EtcdDataError('E_ETCD_VERSION', `it is of the unknown kind ${entry.type}`);
+    else throw new EtcdDataError('E_ETCD_VERSION', `it has the unknown type ${entry.type}`);
   }
 
   #applyRequest(data: Buffer): void {
@@ -99,7 +99,7 @@ export class EtcdState {
         apply(type === changeType.add ? 'add' : 'addLearner', peerUrls);
       }
     } else {
-      throw new EtcdDataError('E_ETCD_VERSION', `it changes members in the unknown way ${type}`);
+      throw new EtcdDataError('E_ETCD_VERSION', `it is a membership change of the unknown type ${type}`);
     }
   }
 }
@@ -168,7 +168,7 @@ async function readFiles(
   const snapshot = await newestEtcdSnapshot(snap, logger);
   const log = await readEtcdLog(wal, snapshot?.index ?? 0);
   if (log.torn !== undefined) {
-    logger.warn('left out a record that a crash cut off; it was never acknowledged', log.torn);
+    logger.warn('skipped a record that was truncated by a crash; it was never acknowledged', log.torn);
   }
   const state = new EtcdState();
   if (snapshot !== undefined) state.store.load(snapshot.content);
@@ -181,8 +181,7 @@ async function readFiles(
   const hasV3 = state.v3Requests > 0 || hasV3Keys(database);
   if (hasV3 && readV3 === undefined) {
     logger.warn(
-      `${folders.dataDir} also holds keys of the v3 API of etcd, which are not taken over: read them ` +
-        'with etcdctl of that etcd (ETCDCTL_API=3 etcdctl get --prefix ""), or start with --enable-v3',
+      `${folders.dataDir} also contains v3 keys, which are not imported: read them with ` + 'the etcdctl of that etcd (ETCDCTL_API=3 etcdctl get --prefix ""), or start with ' + '--enable-v3',
     );
   }
   return {
@@ -231,8 +230,7 @@ function refuseNewer({ dataDir }: EtcdFolders, version: string | undefined): voi
   if (major < newest.major || (major === newest.major && minor <= newest.minor)) return;
   throw new EtcdDataError(
     'E_ETCD_VERSION',
-    `${dataDir} is the data of a real etcd ${major}.${minor}; that of etcd 2.0 to ${newest.major}.` +
-      `${newest.minor} can be read here${throughApi}`,
+    `${dataDir} was written by etcd ${major}.${minor}, which is too new: Corral reads ` + `the data directories of etcd 2.0 to ${newest.major}.${newest.minor}${throughApi}`,
   );
 }
 

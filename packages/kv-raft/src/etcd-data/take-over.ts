@@ -37,11 +37,10 @@ export async function takeOver(options: StartOptions): Promise<MemberFolders> {
     const isLeft = config.enableV3 && note?.hasV3 !== true;
     if (isLeft && hasV3Keys(join(memberFolders(config).snap, 'db'))) {
       logger.warn(
-        `${dataDir} began without the keys of the v3 API in ${config.dataDir}. To take them over, too, ` +
-          `move ${dataDir} away, and lose what was written to it`,
+        `${dataDir} was created without the v3 keys in ${config.dataDir}. To import them ` + `as well, move ${dataDir} away; this discards everything that was written to it`,
       );
     }
-    logger.info(`going on in ${dataDir}, which began with the data of etcd in ${config.dataDir}`);
+    logger.info(`using ${dataDir}, which was imported from the etcd data in ${config.dataDir}`);
     return folders;
   }
   refuseOtherDisk(config);
@@ -49,9 +48,7 @@ export async function takeOver(options: StartOptions): Promise<MemberFolders> {
   if (!config.forceNewCluster) refuseMembers(config.dataDir, data);
   await create(options, folders, data);
   logger.info(
-    `${config.dataDir} is the data of a real ${nameOf(data)} and stays as it is: this member goes on ` +
-      `with its keys, users and roles in ${dataDir}, as a cluster of one. Others join by "etcdctl ` +
-      'member add"',
+    `imported the keys, users and roles of a real ${nameOf(data)} from ` + `${config.dataDir}, which was not modified. This member uses ${dataDir}, as a ` + 'one-member cluster. Add other members with "etcdctl member add"',
     { dataDir, entries: data.index, keptUncommitted: data.keptUncommitted },
   );
   return folders;
@@ -81,8 +78,7 @@ async function create(options: StartOptions, to: MemberFolders, data: EtcdData):
     if (lock !== undefined) rmSync(join(dataDir, 'member.tmp'), { recursive: true, force: true });
     throw new EtcdDataError(
       'E_ETCD_PLACE',
-      `cannot take over the data of a real ${nameOf(data)} in ${config.dataDir}, which stays as it ` +
-        `is: ${errorMessage(error)}. Make room there, or ${elsewhere(config)}`,
+      `cannot import the data of a real ${nameOf(data)} from ${config.dataDir}, which ` + `was not modified: ${errorMessage(error)}. Free up space there, or ` + `${elsewhere(config)}`,
       { cause: error, details: { dataDir } },
     );
   } finally {

@@ -91,7 +91,7 @@ export class Applier {
     if (entry.index !== this.#appliedIndex + 1 || this.isBusy) {
       throw new SnapshotContentError(
         'E_SNAPSHOT_CONTENT',
-        `entry ${entry.index} cannot follow ${this.#appliedIndex}: the log has a hole`,
+        `entry ${entry.index} cannot follow ${this.#appliedIndex}: the log has a gap`,
       );
     }
     if (entry.kind === 'command') {
@@ -144,7 +144,7 @@ export class Applier {
     if (index !== meta.index) {
       throw new SnapshotContentError(
         'E_SNAPSHOT_CONTENT',
-        `the snapshot of index ${meta.index} holds the state of index ${index}`,
+        `the snapshot of index ${meta.index} contains the state of index ${index}`,
       );
     }
     const replaceV2 = yield* this.#v2.beginRestore(reader.first());
@@ -163,7 +163,7 @@ export class Applier {
   *#restoreV3(reader: StateReader): Generator<undefined, void> {
     let isThere = false;
     for (const { tag, chunks } of reader.rest()) {
-      if (tag !== this.#v3?.tag) throw unknownData(`the snapshot has data of the ${tag} API`);
+      if (tag !== this.#v3?.tag) throw unknownData(`the snapshot contains ${tag} data`);
       if (this.#v3.restoreInParts === undefined) this.#v3.restore(chunks);
       else yield* this.#v3.restoreInParts(chunks);
       isThere = true;
@@ -185,7 +185,7 @@ export class Applier {
       return;
     }
     const machine = isOfV3(entry.data) ? this.#v3 : this.#v2;
-    if (machine === undefined) throw unknownData(`entry ${entry.index} is of the v3 API`);
+    if (machine === undefined) throw unknownData(`entry ${entry.index} contains v3 data`);
     this.#hasV3 ||= machine !== this.#v2;
     const result = machine.apply(entry);
     if (result instanceof LongCommand) {
@@ -209,5 +209,5 @@ export class Applier {
 
 /** The cure is the same whatever it is found in. */
 function unknownData(what: string): SnapshotContentError {
-  return new SnapshotContentError('E_SNAPSHOT_CONTENT', `${what}: start a version that serves it`);
+  return new SnapshotContentError('E_SNAPSHOT_CONTENT', `${what}: start a version that serves that API`);
 }

@@ -74,19 +74,19 @@ export function whyUnsafe(
     const quorum = Math.floor((voters.length + 1) / 2) + 1;
     if (started.length === 1 && voters.length === 1) return undefined;
     if (started.length >= quorum) return undefined;
-    return unsafe(`${started.length} started, ${quorum} needed after the addition`);
+    return unsafe(`started members: ${started.length}, needed after the addition: ${quorum}`);
   }
   if (kind === 'promote') {
     // The learner has started, or it would not be ready.
     const quorum = Math.floor((voters.length + 1) / 2) + 1;
     if (started.length + 1 >= quorum) return undefined;
-    return unsafe(`${started.length + 1} started, ${quorum} needed after the promotion`);
+    return unsafe(`started members: ${started.length + 1}, needed after the promotion: ${quorum}`);
   }
   if (kind === 'remove' && voters.some((member) => member.id === id)) {
     const quorum = Math.floor((voters.length - 1) / 2) + 1;
     const left = started.filter((member) => member.id !== id).length;
     if (left >= quorum) return undefined;
-    return unsafe(`${left} would be left, ${quorum} needed`);
+    return unsafe(`started members after the removal: ${left}, needed: ${quorum}`);
   }
   return undefined;
 }
@@ -108,14 +108,14 @@ export function whyUnhealthy(
     // A learner shall vote one day. One member alone may always get a second.
     const quorum = Math.floor((voters.length + 1) / 2) + 1;
     if (voters.length === 1 || here >= quorum) return undefined;
-    return unhealthy(`${here} connected for five seconds, ${quorum} needed for an addition`);
+    return unhealthy(`members connected for five seconds: ${here}, needed to add a member: ${quorum}`);
   }
   if (kind !== 'remove' || members.get(id)?.isLearner === true) return undefined;
   // The majority that works now does not need one that is gone.
   if (id !== self && heldMs(id) === undefined) return undefined;
   const quorum = Math.floor((voters.length - 1) / 2) + 1;
   if (here - 1 >= quorum) return undefined;
-  return unhealthy(`${here - 1} connected for five seconds would be left, ${quorum} needed`);
+  return unhealthy(`members connected for five seconds after the removal: ${here - 1}, needed: ${quorum}`);
 }
 
 function isLearner(member: Member): boolean {

@@ -23,7 +23,7 @@ export type FeatureGateOptions = {
 /** By the first text another member recognises the refusal of a command. */
 const refusalBegins = {
   [entryLevel.v3]: 'the v3 API begins when all members serve it; not yet: ',
-  [entryLevel.learners]: 'learners begin when all members know them; not yet: ',
+  [entryLevel.learners]: 'learners can be added once all members support them; not yet supported by: ',
 } as const;
 
 type GatedLevel = keyof typeof refusalBegins;
@@ -49,7 +49,7 @@ export class FeatureGate {
     const level = Math.max(this.#appliedLevel(), levelOfEntries(entries));
     if (level <= this.#reached) return;
     this.#reached = level;
-    const what = level === entryLevel.v3 ? 'holds data of the v3 API' : 'has learners';
+    const what = level === entryLevel.v3 ? 'contains v3 data' : 'has learners';
     this.#options.logger.info(`the cluster ${what}: members need ${startWithV3} from now on`);
     this.#options.onLevel(level);
   }

@@ -319,7 +319,7 @@ export class RaftHost {
   #fail(error: unknown): void {
     if (this.#closed) return;
     this.close();
-    this.#options.logger.error('the server cannot go on', { error: errorMessage(error) });
+    this.#options.logger.error('the server cannot continue', { error: errorMessage(error) });
     this.#options.listener.onFatal(error);
   }
 }

@@ -322,10 +322,10 @@ function parse(payload: Buffer): unknown {
   try {
     return JSON.parse(payload.toString('utf8')) as unknown;
   } catch (error) {
-    throw new FrameError('E_PEER_FRAME', 'a frame holds no JSON', { cause: error });
+    throw new FrameError('E_PEER_FRAME', 'a frame does not contain valid JSON', { cause: error });
   }
 }
 
 function malformed(what: string): FrameError {
-  return new FrameError('E_PEER_FRAME', `a frame holds no well-formed ${what}`);
+  return new FrameError('E_PEER_FRAME', `a frame does not contain a well-formed ${what}`);
 }

@@ -71,7 +71,7 @@ export function dialPeer(options: {
     };
     socket.on(upEvent, () => {
       timer.cancel();
-      timer = options.clock.setTimer(answerTimeoutMs, () => settle(failed('no answer to hello')));
+      timer = options.clock.setTimer(answerTimeoutMs, () => settle(failed('no response to the handshake')));
       greetedAt = options.clock.wallTime();
       const { type, parts } = encodeJson(frameType.hello, options.hello());
       socket.write(Buffer.concat([magic, frameHead(type, parts), ...parts]));
@@ -81,7 +81,7 @@ export function dialPeer(options: {
       const reset = systemErrorCode(error) === 'ECONNRESET';
       settle(nobody ? { kind: 'nobody' } : { ...failed(error.message), beforeHello: reset });
     });
-    socket.on('close', () => settle({ ...failed('closed before hello'), beforeHello: true }));
+    socket.on('close', () => settle({ ...failed('closed before the handshake'), beforeHello: true }));
     readAnswer(socket, options.levelMin, settle, (wallTime) => {
       return Math.max(0, greetedAt - wallTime, wallTime - options.clock.wallTime());
     });
@@ -118,7 +118,7 @@ function readAnswer(
     Buffer.alloc(0),
     (type, payload, rest) => {
       if (type !== frameType.helloAnswer) {
-        settle(failed('something else than an answer to hello'));
+        settle(failed('unexpected response to the handshake'));
         return;
       }
       const answer = decodeHelloAnswer(payload);
@@ -137,7 +137,7 @@ function readAnswer(
       const { gaveUp } = answer;
       settle({ kind: 'up', socket, rest, clockDifferenceMs, level, hasStarted, gaveUp });
     },
-    () => settle(failed('the answer to hello is damaged')),
+    () => settle(failed('the handshake response is damaged')),
   );
 }
 

@@ -67,7 +67,7 @@ export class Link {
     this.#reader = new FrameReader((type, payload) => this.#onFrame(type, payload));
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
-    socket.on('end', () => this.#close('ended by the peer'));
+    socket.on('end', () => this.#close('closed by the peer'));
     socket.on('error', (error) => this.#close(error.message));
     socket.on('close', () => this.#close('closed'));
     this.#timer = clock.every(options.pingMs, () => this.#onTimer());

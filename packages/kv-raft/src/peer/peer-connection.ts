@@ -143,7 +143,7 @@ export class PeerConnection {
   /** Ends a connection to a member that understands less than `levelMin` says now. */
   endIfBehind(): void {
     if (this.#linkLevel < this.#options.levelMin())
-      this.#link?.destroy('it is of an older version');
+      this.#link?.destroy('the peer runs an older version');
   }
 
   stats(): PeerStats {
@@ -162,7 +162,7 @@ export class PeerConnection {
   close(): void {
     this.#closed = true;
     this.#abandonDial();
-    this.#link?.destroy('this server stops');
+    this.#link?.destroy('this server is shutting down');
   }
 
   #told(): Pick<Hello, 'level' | 'hasStarted'> {
@@ -280,7 +280,7 @@ export class PeerConnection {
     if (answer.reason === 'removed') onRemoved();
     if (this.#lastRefusal !== answer.message) {
       this.#lastRefusal = answer.message;
-      logger.warn('a peer refuses the connection', { peer: id, reason: answer.message });
+      logger.warn('a peer refused the connection', { peer: id, reason: answer.message });
     }
   }
 
@@ -306,7 +306,7 @@ export class PeerConnection {
         try {
           onFrame(type, payload);
         } catch (error) {
-          logger.warn('a peer sent something unreadable', { error: errorMessage(error) });
+          logger.warn('a peer sent an unreadable message', { error: errorMessage(error) });
           link.destroy(errorMessage(error));
         }
       },

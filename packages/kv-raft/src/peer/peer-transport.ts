@@ -152,7 +152,7 @@ export class PeerTransport implements Transport {
 
   async close(): Promise<void> {
     this.#closed = true;
-    for (const abort of this.#snapshotsOut.values()) abort.abort(new Error('this server stops'));
+    for (const abort of this.#snapshotsOut.values()) abort.abort(new Error('this server is shutting down'));
     for (const peer of this.#peers.values()) peer.close();
     this.#connections.destroy();
     await Promise.all(
@@ -315,7 +315,7 @@ export class PeerTransport implements Transport {
       message: string,
     ): HelloAnswer & { readonly ok: false } => ({ ok: false, reason, message });
     const { protocol } = hello as { readonly protocol: number };
-    if (protocol !== 1) return refuse('protocol', `protocol ${protocol} is not spoken here`);
+    if (protocol !== 1) return refuse('protocol', `protocol version ${protocol} is not supported`);
     if (hello.clusterId !== clusterId) {
       const message = `cluster ID mismatch: this member belongs to ${clusterId}, not to ${hello.clusterId}`;
       return refuse('cluster-mismatch', message);
@@ -330,13 +330,13 @@ export class PeerTransport implements Transport {
       return refuse('removed', `member ${hello.from} was removed from the cluster`);
     }
     if (levelIn(hello) < this.#levelMin) {
-      const message = `this cluster holds data of the v3 API: start member ${hello.from} with ${startWithV3}`;
+      const message = `this cluster contains v3 data: start member ${hello.from} with ${startWithV3}`;
       return refuse('protocol', message);
     }
     if (this.#isStranger(hello.from) && !this.#peers.has(hello.from)) {
       const strangers = [...this.#peers.keys()].filter((id) => this.#isStranger(id)).length;
       if (strangers >= strangersMax) {
-        const message = `${strangers} members that are not known here are connected already`;
+        const message = `${strangers} unknown members are already connected`;
         return refuse('crowded', message);
       }
     }
@@ -419,7 +419,7 @@ function whyNotMember(
 ): string | undefined {
   const { ext_key_usage: usage } = certificate;
   if (usage !== undefined && !usage.includes(serverAuth)) {
-    return 'its certificate is for clients only; it needs the usages serverAuth and clientAuth';
+    return 'its certificate is for clients only; it needs both the serverAuth and clientAuth usages';
   }
   if (peerUrls.length === 0) return undefined;
   const hosts = peerUrls.map((url) => unbracketed(new URL(url).hostname));
@@ -427,5 +427,5 @@ function whyNotMember(
     checkServerIdentity(host, certificate as PeerCertificate) === undefined;
   if (hosts.some(fits)) return undefined;
   const names = certificate.subjectaltname ?? 'no names';
-  return `its certificate names none of ${hosts.join(', ')}, but ${names}`;
+  return `its certificate is not valid for any of ${hosts.join(', ')}; it lists ${names}`;
 }

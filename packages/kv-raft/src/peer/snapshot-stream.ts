@@ -108,7 +108,7 @@ export async function receiveSnapshot(options: {
         if (sawEnd()) break;
       }
     }
-    if (!sawEnd()) throw new Error('the connection ended before the snapshot did');
+    if (!sawEnd()) throw new Error('the connection closed before the snapshot was complete');
     await writer.finish();
   } catch (error) {
     logger.warn('a snapshot did not arrive', { index: meta.index, error: errorMessage(error) });

@@ -23,10 +23,10 @@ export function* readSnapshot(chunks: Iterable<Uint8Array>): Parts<Keyspace> {
   const start = source.take(preamble.length) ?? cutOff();
   const known = preamble.length - 1;
   if (preamble.some((byte, at) => at < known && start[at] !== byte)) {
-    return damaged('it does not start like a snapshot of the v3 store');
+    return damaged('it has no valid v3 snapshot header');
   }
   if (start[known] !== preamble[known]) {
-    return damaged(`version ${start[known] ?? 0} is not known here`);
+    return damaged(`version ${start[known] ?? 0} is not supported`);
   }
   const loader = new Loader();
   while (!loader.isOver) {
@@ -40,7 +40,7 @@ export function* readSnapshot(chunks: Iterable<Uint8Array>): Parts<Keyspace> {
     while (!reader.isAtEnd) loader.read(reader);
     yield;
   }
-  if (source.take(1) !== undefined) return damaged('there is more after its end');
+  if (source.take(1) !== undefined) return damaged('there is data after its end');
   return loader.keyspace;
 }
 
@@ -56,7 +56,7 @@ class Loader {
     const tag = from.byte();
     if (this.isOver) return damaged('there is a record after its end');
     if ((tag === recordTag.head) === this.#hasHead) {
-      return damaged('its head is not where it should be');
+      return damaged('its header is misplaced');
     }
     switch (tag) {
       case recordTag.head: {
@@ -78,7 +78,7 @@ class Loader {
         this.#finish(readEnd(from));
         return;
       default:
-        return damaged(`it holds a record of unknown kind ${tag}`);
+        return damaged(`it contains a record of unknown kind ${tag}`);
     }
   }
 
@@ -87,7 +87,7 @@ class Loader {
     this.#versions += 1;
     if (kv.modRevision < compactRevision) {
       const isFirst = index.get(kv.key) === undefined;
-      if (!isFirst || kv.version === 0) return damaged('a key has a past that was compacted');
+      if (!isFirst || kv.version === 0) return damaged('a key has versions that should have been compacted');
       this.keyspace.load(kv);
       return;
     }
@@ -97,7 +97,7 @@ class Loader {
       log.end === log.start
         ? kv.modRevision === first
         : kv.modRevision === revision || kv.modRevision === revision + 1;
-    if (!follows) return damaged('its history has a hole');
+    if (!follows) return damaged('its history has a gap');
     this.keyspace.load(kv);
   }
 
@@ -107,13 +107,13 @@ class Loader {
     const { revision, bytes } = this.keyspace;
     if (revision !== this.#revision) return damaged('its history ends too early');
     if (this.#versions !== end.versions || bytes !== end.bytes) {
-      return damaged('it does not hold what its end says');
+      return damaged('its content does not match its final record');
     }
   }
 }
 
 function cutOff(): never {
-  return damaged('it is cut off');
+  return damaged('it is truncated');
 }
 
 function damaged(reason: string): never {

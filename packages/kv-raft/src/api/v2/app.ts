@@ -246,7 +246,7 @@ export class App implements Answerer {
   #onError(request: IncomingMessage, response: ServerResponse, error: unknown): void {
     if (request.destroyed && !request.complete) {
       const path = pathForLog(request.url);
-      this.#options.logger.debug('a client went away in the middle of its request', { path });
+      this.#options.logger.debug('a client disconnected in the middle of a request', { path });
       return;
     }
     const answer = this.#failed(request.url, error);

@@ -216,7 +216,7 @@ export class AuthChanges {
 
   async #hash(user: string, password: string): Promise<Changed<string>> {
     if (Buffer.byteLength(password) > passwordBytesMax) {
-      const why = `bcrypt would ignore what is beyond ${passwordBytesMax} bytes`;
+      const why = `bcrypt uses only the first ${passwordBytesMax} bytes`;
       return refuse(400, `The password of user ${user} is too long: ${why}; choose a shorter one`);
     }
     const value = await this.#passwords.hash(password);
@@ -284,5 +284,5 @@ function codeOf(written: Exclude<Written, { readonly ok: true }>): number | unde
 function changed<T>(value: T, written: Written): Changed<T> {
   if (written.ok) return { ok: true, value };
   if ('failure' in written) return written;
-  return { ok: false, status: 500, message: `the store refused the change (${written.code})` };
+  return { ok: false, status: 500, message: `the store rejected the change (${written.code})` };
 }

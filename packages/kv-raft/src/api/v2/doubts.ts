@@ -35,7 +35,7 @@ export class Doubts {
   ofBody(request: KeyRequest): ApiError | undefined {
     const type = request.headers['content-type'] ?? '';
     const cause =
-      `a body of type "${type}" is not read: send it as ` + 'application/x-www-form-urlencoded';
+      `a body of type "${type}" is ignored: send it as application/x-www-form-urlencoded`;
     return this.#judge(request, { code: 210, cause, index: 0, status: 415 });
   }
 
@@ -50,7 +50,7 @@ export class Doubts {
       // What is like no parameter may be a part of a value that was not escaped: it is not logged.
       if (near === undefined && !this.#options.strict) continue;
       const hint = near === undefined ? '' : `; did you mean "${near}"?`;
-      const cause = `there is no parameter "${name}"${hint}`;
+      const cause = `unknown parameter "${name}"${hint}`;
       return this.#judge(request, { code: 209, cause, index: 0 });
     }
     return undefined;
@@ -62,7 +62,7 @@ export class Doubts {
     const now = clock.now();
     if (now - (this.#toldAt.get(error.code) ?? -Infinity) < silenceMs) return undefined;
     this.#toldAt.set(error.code, now);
-    logger.warn('a request may not do what was meant; -strict-requests refuses such', {
+    logger.warn('part of a request was ignored; use -strict-requests to reject such requests', {
       path: pathForLog(request.url),
       why: error.cause,
     });

@@ -193,7 +193,7 @@ function listing(
   }
   const { listing } = result;
   if (limits.nodes > 0 && listing.hasMoreThan(limits.nodes)) {
-    const cause = `the listing has more than ${limits.nodes} nodes; ask for less`;
+    const cause = `the listing has more than ${limits.nodes} nodes; request a smaller directory`;
     return apiErrorAnswer(backend, tooLarge(413, cause));
   }
   const text = new ListingText(listing, now);

@@ -29,13 +29,12 @@ export function peerHttpHandler(backend: () => Backend, logger: Logger): Request
     } else if (path?.startsWith('/raft') === true) {
       if (!complained) {
         logger.warn(
-          'a real etcd tries to join this Raft group: etcd and Corral share discovery, proxies ' +
-            'and clients, never one group of members',
+          'a real etcd member is trying to join this cluster: etcd and Corral can share ' + 'discovery, proxies and clients, but cannot be members of the same cluster',
           { peer: request.socket.remoteAddress },
         );
       }
       complained = true;
-      sendPlain(response, 412, 'this member speaks another peer protocol than etcd\n');
+      sendPlain(response, 412, 'this member does not support the peer protocol of etcd\n');
     } else {
       sendPlain(response, 404, '404 page not found\n');
     }

@@ -64,7 +64,7 @@ export class Profiling {
         await this.#alone(response, () => sendHeap(response));
         return;
       default:
-        sendPlain(response, 404, 'Unknown profile: Node has profile and heap\n');
+        sendPlain(response, 404, 'Unknown profile: the available profiles are "profile" and "heap"\n');
     }
   }
 
@@ -85,7 +85,7 @@ export class Profiling {
     const asked = new URLSearchParams(query).get('seconds') ?? String(profileSecondsDefault);
     const seconds = /^\d{1,3}$/.test(asked) ? Number(asked) : 0;
     if (seconds < 1 || seconds > profileSecondsMax) {
-      sendPlain(response, 400, `seconds has to be a number from 1 to ${profileSecondsMax}\n`);
+      sendPlain(response, 400, `seconds must be a number from 1 to ${profileSecondsMax}\n`);
       return;
     }
     const gone = new AbortController();

@@ -111,7 +111,7 @@ export function makeGateway(
 /** For a member that stops: clients may ask another one, since nothing was taken. */
 export function turnAway(response: ServerResponse, path: string): boolean {
   if (!rpcOfGatewayPath.has(path)) return false;
-  const message = `${failures.notCapable.message}: this member stops`;
+  const message = `${failures.notCapable.message}: this member is shutting down`;
   sendFailure(response, { code: grpcStatus.unavailable, message });
   return true;
 }

@@ -86,7 +86,7 @@ function signerOf(options: WebTokenOptions): Signer {
   const hash = `sha${signMethod.slice(2)}`;
   if (signMethod.startsWith('HS')) {
     const secret = readKey('priv-key', privateKey ?? '', (bytes) => bytes);
-    if (secret.length === 0) throw unfit(`${privateKey} is empty: everybody could sign tokens`);
+    if (secret.length === 0) throw unfit(`${privateKey} is empty, so anyone could sign tokens`);
     const mac = (text: string): Buffer => createHmac(hash, secret).update(text).digest();
     const isSigned = (text: string, given: Buffer): boolean => {
       const own = mac(text);
@@ -138,7 +138,7 @@ const curves: Readonly<Record<string, string>> = {
 function refuseOtherKind(signMethod: string, key: KeyObject): void {
   if (signMethod === 'EdDSA') {
     if (key.asymmetricKeyType === 'ed25519') return;
-    throw unfit('sign-method=EdDSA needs a key of Ed25519');
+    throw unfit('sign-method=EdDSA needs an Ed25519 key');
   }
   const curve = curves[signMethod];
   const isFit =
@@ -146,7 +146,7 @@ function refuseOtherKind(signMethod: string, key: KeyObject): void {
       ? key.asymmetricKeyType === 'rsa'
       : key.asymmetricKeyDetails?.namedCurve === curve;
   if (isFit) return;
-  const wanted = curve === undefined ? 'an RSA key' : `a key of the curve ${curve}`;
+  const wanted = curve === undefined ? 'an RSA key' : `a key on the curve ${curve}`;
   throw unfit(`sign-method=${signMethod} needs ${wanted}`);
 }
 
@@ -154,7 +154,7 @@ function readKey<Key>(option: string, path: string, parse: (bytes: Buffer) => Ke
   try {
     return parse(readFileSync(path));
   } catch (error) {
-    throw unfit(`${option}=${path} is no key that can be read: ${errorMessage(error)}`);
+    throw unfit(`cannot read a key from ${option}=${path}: ${errorMessage(error)}`);
   }
 }
 

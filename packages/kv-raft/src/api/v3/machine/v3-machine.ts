@@ -203,7 +203,7 @@ export class V3Machine implements Machine {
         if (change !== undefined) {
           return unless(this.auth.refusalOfRoot(asker) ?? change(this), () => this.#header());
         }
-        throw new Error(`entry ${index} has a command of the v3 API that this version lacks`);
+        throw new Error(`entry ${index} contains a v3 command that this version does not support`);
       }
     }
   }
