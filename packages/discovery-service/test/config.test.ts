@@ -56,7 +56,7 @@ it.each([
   ['--token a=0', 'is not NAME=SIZE'],
   ['--strict-compat --token short=3', 'is not NAME=SIZE'],
   ['--cert-file x', 'go together'],
-  ['--plain-addr :80', 'whose --addr has TLS'],
+  ['--plain-addr :80', 'requires TLS on --addr'],
   ['--cert-file /none --key-file /none', 'cannot read /none'],
   ['--bogus', '--bogus'],
 ])('refuses %s', (line, why) => {

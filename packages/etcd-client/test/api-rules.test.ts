@@ -11,7 +11,7 @@ const silentV2 = (): Promise<FakeMember> =>
     if (path === '/version') sendJson(response, 200, { etcdserver: '3.4.23' });
     else response.writeHead(404).end('404 page not found\n');
   });
-const reason = 'etcd 3.4.23 serves no v2 API here; start it with --enable-v2';
+const reason = 'etcd 3.4.23 does not serve the v2 API; start it with --enable-v2';
 
 describe('an etcd without its v2 API', () => {
   it.each([

@@ -89,7 +89,7 @@ describe.concurrent.for(withBoth)('on %s with both APIs', (program) => {
       code: 0,
       stdout: 'Authentication Enabled\n',
       stderr: matching(
-        /^Warning: these v2 keys stay open through the role guest: \/\* \(read, write\)/,
+        /^Warning: these v2 keys remain accessible through the guest role: \/\* \(read, write\)/,
       ),
     });
     await shell.ok('-u bob:secret put /app/a 1', '--user bob:secret set /app/b 2');
@@ -125,10 +125,10 @@ describe.concurrent.for(withBoth)('on %s with both APIs', (program) => {
     expect(await shell.run('auth enable')).toEqual({
       code: 0,
       stdout: 'Authentication Enabled\n',
-      stderr: matching(/^Warning: all keys of the v2 API stay open: it has no user root/),
+      stderr: matching(/^Warning: all v2 keys remain unprotected: it has no user root/),
     });
     await shell.ok(`${v2} user add root:pw`);
-    expect((await shell.run('--user root:pw auth enable')).stderr).toContain('the role guest');
+    expect((await shell.run('--user root:pw auth enable')).stderr).toContain('the guest role');
     expect((await shell.run(`${v2} user list`)).stderr).toBe('Insufficient credentials\n');
   });
 });
@@ -205,7 +205,7 @@ describe.concurrent('on a server with both APIs', () => {
     await shell.ok(`${v2} user add root:pw`);
 
     expect((await shell.run('auth enable')).stderr).toMatch(
-      /v3 API stay open: it has no user root\. Members can be changed through v3 without a password/,
+      /v3 keys remain unprotected: it has no user root\. Members can be changed through v3 without a password/,
     );
     const [id = '', , , peerUrl = ''] = (await shell.ok(`${v3} member list`)).split(', ');
     await shell.ok(`${v3} member update ${id} --peer-urls=${peerUrl}`);
@@ -287,7 +287,7 @@ describe.concurrent('on a server with both APIs', () => {
       code: 1,
       stdout: '',
       stderr: matching(
-        /may or may not have happened.*\nThe v3 API was not changed\. Fix the cause/,
+        /may or may not have been applied.*\nThe v3 API was not changed\. Fix the cause/,
       ),
     });
   });
@@ -361,7 +361,7 @@ describe.concurrent('on a server with one API', () => {
       await shell.ok('user add root:pw');
 
       expect((await shell.run('get /none')).stderr).toContain('Key not found');
-      expect((await shell.run('auth enable')).stderr).toContain('v3 keys may stay open');
+      expect((await shell.run('auth enable')).stderr).toContain('v3 keys may remain unprotected');
     },
   );
 });

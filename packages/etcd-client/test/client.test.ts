@@ -277,7 +277,7 @@ describe('endpoints', () => {
       const failure = await failureOf(etcd.keys.set('/a', '1'));
 
       expect(failure).toMatchObject({ code: 'E_NO_ENDPOINT' });
-      expect(String(failure)).toContain(`${url} cannot be asked`);
+      expect(String(failure)).toContain(`cannot send a request to ${url}`);
     },
   );
 

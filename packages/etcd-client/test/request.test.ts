@@ -118,7 +118,7 @@ describe('an exchange', () => {
 
     expect(result).toMatchObject({
       ok: false,
-      failure: { kind: 'unknown', error: { message: 'no answer within 200 ms' } },
+      failure: { kind: 'unknown', error: { message: 'no response within 200 ms' } },
     });
   });
 

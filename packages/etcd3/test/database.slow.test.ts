@@ -118,11 +118,11 @@ describe('a damaged database', () => {
   const bare = (bytes: Buffer): Buffer => bytes.subarray(0, -32);
 
   it.each<[string, (bytes: Buffer) => Buffer]>([
-    ['its SHA-256 is wrong', (bytes) => bytes.fill('z', 9_000, 9_001)],
-    ['it is cut off', (bytes) => bytes.subarray(0, 20)],
-    ['it is cut off', (bytes) => bare(bytes).subarray(0, -4096)],
-    ['it is no database of etcd', () => Buffer.alloc(8192)],
-    ['a page is of kind 0', (bytes) => bare(bytes).fill(0, bytes.length - 4128)],
+    ['its SHA-256 checksum does not match', (bytes) => bytes.fill('z', 9_000, 9_001)],
+    ['it is truncated', (bytes) => bytes.subarray(0, 20)],
+    ['it is truncated', (bytes) => bare(bytes).subarray(0, -4096)],
+    ['it has no valid header', () => Buffer.alloc(8192)],
+    ['a page has the unexpected type 0', (bytes) => bare(bytes).fill(0, bytes.length - 4128)],
   ])('is refused, since %s', (why, change) => {
     expect(damage(change)).toThrow(why);
     expect(damage(change)).toThrow(expect.objectContaining({ code: 'E_DATABASE_DAMAGED' }));
@@ -142,7 +142,7 @@ describe('a damaged database', () => {
       bytes.writeBigUInt64LE(BigInt(root / 4096), root + 24);
       return bare(bytes);
     };
-    expect(damage(circle)).toThrow('its pages lead in a circle');
+    expect(damage(circle)).toThrow('its pages form a cycle');
   });
 });
 

@@ -72,7 +72,7 @@ describe.runIf(canInject)('a member of three whose disk fails', () => {
         `writing the log in ${join(machines.dataDir('one'), 'member', 'wal')} failed: `,
       );
       expect(broken.stderr).toContain('EIO');
-      expect(broken.stderr).toContain('start it again when the disk works');
+      expect(broken.stderr).toContain('start it again after you have fixed the disk problem');
       expect(acknowledged.length).toBeGreaterThan(5);
       await machines.serves('two');
       expect(await machines.put('two', 'after', 'it')).toBe(true);
@@ -191,7 +191,7 @@ describe.runIf(canRun)('a member whose files were damaged', () => {
 
       const keys = Array.from({ length: 10 }, (_, i) => `key-${i}`);
       expect(await missing(machines, 'one', keys)).toEqual([]);
-      expect(again.stderr).toContain('cleared the torn tail of the log');
+      expect(again.stderr).toContain('removed an incomplete record from the end of the log');
       expect(readdirSync(join(path, '..')).filter((name) => name.endsWith('.broken'))).toHaveLength(
         1,
       );

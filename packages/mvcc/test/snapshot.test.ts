@@ -157,7 +157,7 @@ describe('a snapshot', () => {
   it('of a version that is not known is refused by name', () => {
     const bytes = bytesOf(new MvccStore());
     bytes[8] = 2;
-    expect(() => new MvccStore().restore([bytes])).toThrow('version 2 is not known here');
+    expect(() => new MvccStore().restore([bytes])).toThrow('version 2 is not supported');
   });
 });
 

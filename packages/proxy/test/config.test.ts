@@ -43,7 +43,7 @@ it.each([
     /Choose one of readonly, on\nusage: etcd-proxy .*\n +start an etcd proxy/,
   ],
   [[...cluster, '-discovery-srv', 'a.test'], 1, /multiple discovery.* See 'etcd-proxy --help'/],
-  [['-discovery', 'token'], 1, /-discovery=token is not a URL/],
+  [['-discovery', 'token'], 1, /-discovery=token is not a valid discovery URL/],
   [['-initial-cluster', 'n1=n1:2380'], 1, /URL scheme must be http or https/],
   [['-discovry', 'x'], 2, /Did you mean -discovery\?/],
   [[...cluster, '-listen-client-urls', 'https://127.0.0.1:1'], 1, /cannot listen on TLS/],
@@ -68,6 +68,6 @@ it("refuses a member's data directory, where neither could start afterwards", ()
 
   expect(readProxyConfig([...cluster, '-data-dir', dataDir], {})).toMatchObject({
     code: 1,
-    stderr: `${dataDir} is the data directory of a member. Give the proxy another -data-dir\n`,
+    stderr: `${dataDir} is the data directory of a member. Use a different -data-dir for the proxy\n`,
   });
 });

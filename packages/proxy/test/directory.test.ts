@@ -99,7 +99,7 @@ describe('the file proxy/cluster', () => {
     await directory.refresh();
 
     expect(endpoints.list(0)).toEqual(['http://c']);
-    expect(log.lines.map((line) => line.message)).toContain('proxy: cannot remember the peers');
+    expect(log.lines.map((line) => line.message)).toContain('proxy: cannot save the peer list');
     const blocked = tempDir();
     writeFileSync(join(blocked, 'proxy'), 'a file');
     expect(() => directoryOf({ dataDir: blocked })).toThrow('cannot write');

@@ -401,7 +401,7 @@ describe('members without the v2 API', () => {
     expect(answers.map(({ status }) => status)).toEqual([404, 404]);
     const told = () => log.lines.filter(({ message }) => message.includes('cannot serve clients'));
     await until(() => told().length > 0);
-    const why = 'etcd 3.4.23 serves no v2 API here; start it with --enable-v2';
+    const why = 'etcd 3.4.23 does not serve the v2 API; start it with --enable-v2';
     expect(told().map(({ fields }) => fields)).toEqual([{ url: upstream.url, why }]);
   });
 });

@@ -116,7 +116,7 @@ describe('a discovery proxy', () => {
     const asked = discoveryExchange(options, get(`${scheme}://discovery.test/T`));
 
     await expect(asked).rejects.toThrow(
-      /^the proxy answered 407 when it was asked for discovery.test(:443)?\. Give its user and/,
+      /^the proxy responded with status 407 to the request for discovery.test(:443)?\. Specify its user and/,
     );
   });
 });

@@ -62,7 +62,7 @@ describe('ByteWriter and ByteReader', () => {
   it.each([
     ['an integer above 2^53', [255, 255, 255, 255, 255, 255, 255, 127], 'too large'],
     ['an integer that goes on and on', [255, 255, 255, 255, 255, 255, 255, 255], 'does not end'],
-    ['an integer that is cut off', [255], 'cut off'],
+    ['an integer that is cut off', [255], 'truncated'],
   ])('refuse %s', (_name, bytes, reason) => {
     expect(() => readerOf(Uint8Array.from(bytes)).integer()).toThrow(reason);
   });

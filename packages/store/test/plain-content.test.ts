@@ -64,7 +64,7 @@ describe('plain content', () => {
   });
 
   it.each([
-    ['in no directory', [node('/1/a/b', 'x', 1)], '/1/a/b is in no directory'],
+    ['has no parent directory', [node('/1/a/b', 'x', 1)], '/1/a/b has no parent directory'],
     ['there twice', [node('/1/a', 'x', 1), node('/1/a', 'y', 1)], '/1/a comes twice'],
   ])('refuses a node that is %s', (_what, nodes, message) => {
     expect(() => loaded({ nodes })).toThrow(message);

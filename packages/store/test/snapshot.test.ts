@@ -195,10 +195,10 @@ describe('a damaged snapshot', () => {
   });
 
   it.each([
-    ['nothing at all', [], 'ends within its first bytes'],
-    ['something else', [Buffer.from('{"not":"a snapshot"}')], 'does not start like'],
+    ['nothing at all', [], 'is truncated within its header'],
+    ['something else', [Buffer.from('{"not":"a snapshot"}')], 'no valid snapshot header'],
     ['a later version', [Uint8Array.from([...good.subarray(0, 8), 9])], 'version 9'],
-    ['more behind its end', [good, Uint8Array.of(0)], 'more after its end'],
+    ['more behind its end', [good, Uint8Array.of(0)], 'data after its end'],
     ['a frame too few', snapshotOf(sample()).slice(0, -1), 'no end'],
     ['a missing frame of history', snapshotOf(sample(), 1).toSpliced(2, 1), 'hole'],
   ])('is refused for %s', (_name, chunks, reason) => {
@@ -222,8 +222,8 @@ describe('a damaged snapshot', () => {
   const up = (levels: number): number[] => [3, levels, 0];
 
   it.each([
-    ['no head', [...end(0)], 'head is not where'],
-    ['two heads', [...head, ...head, ...end(0)], 'head is not where'],
+    ['no head', [...end(0)], 'header is misplaced'],
+    ['two heads', [...head, ...head, ...end(0)], 'header is misplaced'],
     ['an unknown record', [...head, 77], 'unknown kind 77'],
     ['an unknown action', [...head, 2, 99], 'unknown action'],
     ['a node twice', [...head, ...file('a'), ...file('a')], 'twice'],

@@ -40,7 +40,7 @@ function goReason({ endpoint, cause }: Attempt): string {
   if (scheme !== 'http' && scheme !== 'https') return `unsupported protocol scheme "${scheme}"`;
   const refused = /^connect ECONNREFUSED (\S+)$/.exec(text)?.[1];
   if (refused !== undefined) return `dial tcp ${refused}: connect: connection refused`;
-  if (/^no answer within \d+ ms$/.test(text)) {
+  if (/^no response within \d+ ms$/.test(text)) {
     return `client: endpoint ${endpoint} exceeded header timeout`;
   }
   const cure = certificateCures.get(systemErrorCode(cause) ?? '') ?? certificateCures.get(text);

@@ -42,8 +42,7 @@ it('backup without etcd2 says what is missing', async () => {
   expect(ran).toEqual({
     stdout: '',
     stderr:
-      'cannot back up: the program etcd2 does it, and it cannot be started: spawn etcd2 ENOENT. ' +
-      'Put etcd2 on PATH\n',
+      'cannot back up: this requires the program etcd2, which cannot be started: spawn etcd2 ' + 'ENOENT. Put etcd2 on PATH\n',
     code: 1,
   });
 });

@@ -19,7 +19,7 @@ describe.runIf(opensslFound)('a server certificate', () => {
 
     const ran = await ours(['--ca-file', ca, ...get], { endpoints });
 
-    expect(ran.stderr).toContain('too weak. It is signed with SHA-1 or MD5.');
+    expect(ran.stderr).toContain('too weak. The certificate is signed with SHA-1 or MD5.');
   });
 
   it('that is signed with SHA-1 is taken where it is named beside its CA', async () => {
@@ -37,7 +37,7 @@ describe.runIf(opensslFound)('a server certificate', () => {
     const ran = await ours(get, { endpoints });
 
     // OpenSSL's reason depends on whether the server sends its CA along.
-    expect(ran.stderr).toMatch(/certificate.*\. Name its CA with --ca-file/);
+    expect(ran.stderr).toMatch(/certificate.*\. Pass its CA certificate with --ca-file/);
   });
 
   it('that has expired is refused with that reason', async () => {
@@ -45,7 +45,7 @@ describe.runIf(opensslFound)('a server certificate', () => {
 
     const ran = await ours(['--ca-file', ca, ...get], { endpoints });
 
-    expect(ran.stderr).toContain('certificate has expired. The server needs a new one');
+    expect(ran.stderr).toContain('certificate has expired. The server needs a new certificate');
   });
 
   it('of etcdctl itself is named where its file holds none', async () => {
@@ -57,7 +57,7 @@ describe.runIf(opensslFound)('a server certificate', () => {
     });
 
     expect(ran.stderr).toContain(
-      'tls: failed to use certificate and key: there is no PEM certificate',
+      'tls: failed to use certificate and key: no PEM certificate found',
     );
   });
 });

@@ -98,12 +98,12 @@ describe('import', () => {
   });
 
   it.each<[string, unknown, string]>([
-    ['no JSON', 'abc', 'cannot recover the snapshot file: it is not the JSON of a store'],
-    ['other JSON', { Root: 7 }, 'cannot recover the snapshot file: it is not the JSON of a store'],
+    ['no JSON', 'abc', 'cannot recover the snapshot file: it is not a JSON object with a "Root"'],
+    ['other JSON', { Root: 7 }, 'cannot recover the snapshot file: it is not a JSON object with a "Root"'],
     [
       'a damaged node',
       { Root: directory({ a: 1 }) },
-      'cannot recover the snapshot file: a child in it is no node',
+      'cannot recover the snapshot file: one of its nodes is not a JSON object',
     ],
   ])('refuses %s and writes nothing', async (_what, content, message) => {
     const { ran, keys, stderr } = await imported(snapshot(content));

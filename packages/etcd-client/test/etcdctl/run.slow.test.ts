@@ -168,7 +168,7 @@ describe('writes', () => {
     const ran = await ours(['set', '/a', '1'], { endpoints: member.url });
 
     expect([ran.code, ran.stdout]).toEqual([4, '']);
-    expect(ran.stderr).toContain('It may or may not have happened');
+    expect(ran.stderr).toContain('It may or may not have been applied');
     expect(member.seen.filter((seen) => seen.method === 'PUT')).toHaveLength(1);
   });
 });
@@ -187,7 +187,7 @@ describe('a cluster without an answer', () => {
     ],
     // Not taken by anyone, and perhaps done: two things to a writer.
     ['etcdserver: no leader', 'set', 'Error:  client: etcd cluster is unavailable'],
-    ['etcdserver: request timed out', 'set', 'The write may still happen\n'],
+    ['etcdserver: request timed out', 'set', 'The write may still be applied\n'],
   ])('that says "%s" to %s is told apart by its cause', async (cause, command, text) => {
     const member = await fakeMember((response, { path }) => {
       if (path === '/v2/members') sendJson(response, 200, { members: [] });

@@ -120,7 +120,7 @@ it('a user whose name or password is no UTF-8 is refused, and not made with anot
         environment: patient,
       });
 
-      expect([code, stderr]).toEqual([1, 'Error: names and passwords have to be UTF-8\n']);
+      expect([code, stderr]).toEqual([1, 'Error: names and passwords must be valid UTF-8\n']);
     }
   } finally {
     await server.stop();

@@ -254,7 +254,7 @@ describe('snapshot', () => {
     const saved = await ours(['snapshot', 'save', path], { endpoints: url });
 
     expect(saved.code).toBe(5);
-    expect(saved.stderr).toContain('does not answer any more');
+    expect(saved.stderr).toContain('stopped responding');
     expect(existsSync(`${path}.part`)).toBe(false);
   });
 
@@ -315,7 +315,7 @@ it('a cluster without the v3 API is told what it lacks', async () => {
   const ran = await ours(['put', 'a', '1'], { endpoints });
 
   expect(ran.code).toBe(1);
-  expect(ran.stderr).toMatch(/^Error: it serves no v3 API: start it with --enable-v3.*\n$/);
+  expect(ran.stderr).toMatch(/^Error: it does not serve the v3 API: start it with --enable-v3.*\n$/);
 });
 
 it('check perf judges rate, slowest write and deviation', () => {

@@ -80,10 +80,10 @@ describe('etcdutl', () => {
     };
     const target = ['--target-version', '3.6'];
 
-    expect(await on('defrag', own)).toMatch(/^0 .*own has no unused pages to give back/);
-    expect(await on('defrag', real)).toMatch(/^1 Error: Failed to .* that of a real etcd/);
+    expect(await on('defrag', own)).toMatch(/^0 .*own does not need defragmentation/);
+    expect(await on('defrag', real)).toMatch(/^1 Error: Failed to .* belongs to a real etcd/);
     expect(await on('defrag', none)).toMatch(/^1 Error: .*none\/member\/snap\/db: no such file/);
-    expect(await on('migrate', own, ...target)).toMatch(/^1 Error: .*own holds data of Corral/);
+    expect(await on('migrate', own, ...target)).toMatch(/^1 Error: .*own contains Corral data/);
     expect(await on('migrate', real, ...target)).toMatch(/^1 Error: .* of a real etcd/);
     expect(await on('migrate', own)).toMatch(/^1 Error: required flag\(s\) "target-version"/);
     expect(await on('migrate', own, '--target-version=3.4')).toMatch(/^128 .*Minimal "3.5"/);
@@ -109,7 +109,7 @@ describe('etcdutl', () => {
   });
 
   it('helps, and tells its version', async () => {
-    expect((await run()).stdout).toContain('etcdutl - Works on files of etcd');
+    expect((await run()).stdout).toContain('etcdutl - Operates on etcd data files');
     expect((await run('help', 'snapshot')).stdout).toMatch(/restore .*\n\tstatus /);
     expect((await run('hashkv', '-h')).stdout).toContain('\tetcdutl hashkv <filename> [flags]');
     expect((await run('version')).stdout).toMatch(/^etcdutl version: 3\.\d+\.\d+\nAPI version: 3/);

@@ -104,7 +104,7 @@ it('a store without the v3 API is told what it lacks', async () => {
   });
 
   await expect(client(url).put('a', '1')).rejects.toThrow(
-    /serves no v3 API: start it with --enable-v3\. .*enableV3/,
+    /does not serve the v3 API: start it with --enable-v3\. .*enableV3/,
   );
 });
 
@@ -182,7 +182,7 @@ describe('a user', () => {
   });
 
   it.each([
-    ['its time is over', { timeoutMs: 20 }, 'the time was over'],
+    ['its time is over', { timeoutMs: 20 }, 'the request timed out'],
     ['its signal aborts', { signal: AbortSignal.abort(new Error('enough')) }, 'enough'],
   ])('waits for a log-in no longer than until %s', async (_, options, why) => {
     const { url } = await fakeMember(() => undefined);

@@ -16,7 +16,7 @@ describe('the words of this process', () => {
     ['shows a part of them', ['b\udcff']],
   ])('are refused where bytes are lost and the system %s', (_, shown) => {
     expect(() => ownWords(['a', 'b\ufffd'], () => shown)).toThrow(
-      'argument 2 has bytes that are no UTF-8, or the character U+FFFD',
+      'argument 2 contains either invalid UTF-8 or the character U+FFFD',
     );
     expect(ownWords(['a', 'b'], () => shown)).toEqual(['a', 'b']);
   });

@@ -37,7 +37,7 @@ it.each(['hello\n', '[1,2]\n'])('a server without a secret tells who sends %j', 
   socket.write(line);
   await new Promise((resolve) => socket.once('close', resolve));
 
-  expect(answer).toContain('this is no request');
+  expect(answer).toContain('this is not a valid request');
 });
 
 it('nothing is told to a caller that has left', async () => {

@@ -64,7 +64,7 @@ describe('refuses with the place', () => {
     expect(error).toMatchObject({
       code: 'E_TEXT_ENCODING',
       details: { line, column, byte },
-      message: `${place}: the byte ${shown} is no ${encoding}. Save the file as UTF-8`,
+      message: `${place}: the byte ${shown} is not valid ${encoding}. Save the file as UTF-8`,
     });
   });
 });

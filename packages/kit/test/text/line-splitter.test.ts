@@ -44,7 +44,7 @@ it('cuts a line that is too long, and says how much is left out', () => {
 
   expect(first).toEqual([]);
   expect(second.map(({ text }) => text)).toEqual([
-    `x${'é'.repeat(lineBytesMax / 2 - 1)}… (101 more bytes of this line are left out)`,
+    `x${'é'.repeat(lineBytesMax / 2 - 1)}… (101 more bytes of this line omitted)`,
     'next',
   ]);
 });

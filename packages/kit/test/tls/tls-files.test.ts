@@ -76,30 +76,30 @@ describe.runIf(opensslFound)('certificate files', () => {
     [
       'empty',
       { caFiles: [file('empty', '')] },
-      `${join(folder, 'empty')}: no PEM certificate in it`,
+      `${join(folder, 'empty')}: no PEM certificate found`,
     ],
-    ['a key instead of a CA', { caFiles: [ca.key] }, `${ca.key}: no PEM certificate in it`],
+    ['a key instead of a CA', { caFiles: [ca.key] }, `${ca.key}: no PEM certificate found`],
     [
       'damaged',
       { caFiles: [file('broken', broken)] },
       `cannot use the certificates in ${join(folder, 'broken')}`,
     ],
     ['of two pairs', { certFile: pair.cert, keyFile: other.key }, 'key values mismatch'],
-    ['swapped', { certFile: pair.key, keyFile: pair.cert }, 'no PEM certificate in it'],
+    ['swapped', { certFile: pair.key, keyFile: pair.cert }, 'no PEM certificate found'],
     [
       'in the wrong order',
       { certFile: file('order', read(ca.cert) + read(pair.cert)), keyFile: pair.key },
-      'the certificate of the key is not the first in its file. Put it first',
+      'the certificate for this key is not the first one in its file. Move it to the top',
     ],
     [
       'encrypted',
       { certFile: pair.cert, keyFile: converted(pair.key, 'encrypted', ['-aes128']) },
-      'the key is encrypted. Write it without its password: openssl pkey -in OLD -out NEW',
+      'the key is encrypted. Remove its password with: openssl pkey -in OLD -out NEW',
     ],
     [
       'not PEM',
       { certFile: pair.cert, keyFile: converted(pair.key, 'der', ['-outform', 'der']) },
-      'there is no PEM private key',
+      'no PEM private key found',
     ],
   ] as const)('that are %s are refused: E_TLS_FILES', (_what, names, message) => {
     const said = refusal(names);
@@ -138,7 +138,7 @@ describe.runIf(opensslFound)('certificate files', () => {
 
     expect(data.toString()).toBe('served');
     expect(log.lines.slice(before).map(({ message }) => message)).toContain(
-      'certificates are signed with SHA-1, which newer programs refuse',
+      'certificates are signed with SHA-1, which newer programs reject',
     );
   });
 
@@ -167,7 +167,7 @@ describe.runIf(opensslFound)('certificate files', () => {
     const clock = new ManualClock({ wallTime: Date.now() + 3 * 24 * 3_600_000 });
     open({ certFile: pair.cert, keyFile: pair.key }, clock).close();
 
-    expect(log.lines.at(-1)?.message).toBe('the certificate has expired; clients will refuse it');
+    expect(log.lines.at(-1)?.message).toBe('the certificate has expired; clients will reject it');
   });
 
   it('that are replaced by renaming are read at the next look, and only then', async () => {
@@ -184,7 +184,7 @@ describe.runIf(opensslFound)('certificate files', () => {
 
     expect(unchanged).toBe(before);
     expect(files.dialContext()).not.toBe(before);
-    expect(log.lines.at(-1)?.message).toBe('read the changed certificate files');
+    expect(log.lines.at(-1)?.message).toBe('reloaded the changed certificate files');
   });
 
   it('with a key that others can read are taken with a warning', () => {
@@ -198,7 +198,7 @@ describe.runIf(opensslFound)('certificate files', () => {
     expect(log.lines.slice(before)).toEqual([
       {
         level: 'warn',
-        message: 'the private key is open to others; 0600 is advised',
+        message: 'the private key is accessible to other users; mode 0600 is recommended',
         fields: { file: keyFile, mode: '640' },
       },
     ]);
@@ -221,7 +221,7 @@ describe.runIf(opensslFound)('certificate files', () => {
 
     expect(files.dialContext()).toBe(before);
     expect(log.lines.slice(lines).map(({ level, message }) => [level, message])).toEqual([
-      ['error', 'the changed certificate files cannot be used; going on with the old ones'],
+      ['error', 'the changed certificate files cannot be used; keeping the previous certificates'],
     ]);
   });
 });

@@ -63,7 +63,7 @@ describe('poll', () => {
     expect(await failed).toBeInstanceOf(PollTimeoutError);
     expect(await failed).toMatchObject({
       code: 'E_TIMEOUT',
-      message: 'a leader: not within 250 ms',
+      message: 'a leader: timed out after 250 ms',
     });
   });
 

@@ -169,7 +169,7 @@ describe('a backup is refused', () => {
 
     await expect(done).rejects.toMatchObject({
       code: 'E_DATA_DIR_ACCESS',
-      message: `cannot back up to ${to.dataDir}: there is a member in it already. Name a new directory`,
+      message: `cannot back up to ${to.dataDir}: it already contains the data of a member. Specify a ` + 'new directory',
     });
     expect(await realDiskFs.list(to.dataDir)).toEqual(['member']);
   });
@@ -182,7 +182,7 @@ describe('a backup is refused', () => {
 
     await expect(done).rejects.toMatchObject({
       code: 'E_DATA_DIR_ACCESS',
-      message: expect.stringMatching(/there is no member .*--data-dir/) as string,
+      message: expect.stringMatching(/it contains no member .*--data-dir/) as string,
     });
     expect(await realDiskFs.exists(to.dataDir)).toBe(false);
   });

@@ -161,7 +161,7 @@ describe('discovery fails for good (E_DISCOVERY) when', () => {
     [
       'it is an etcd without its v2 API',
       { status: 404, body: '404 page not found\n' },
-      'bad discovery endpoint: it does not know this path; etcd 3.4 and 3.5 need --enable-v2',
+      'bad discovery endpoint: the path was not found; etcd 3.4 and 3.5 need --enable-v2',
     ],
     [
       'the size is no number',

@@ -121,10 +121,7 @@ describe('the cluster that SRV records name', () => {
     await expect(attempt).rejects.toMatchObject({
       code: 'E_DISCOVERY',
       message:
-        'error setting up initial cluster: error querying DNS SRV records for _etcd-server-ssl ' +
-        'querySrv ENOTFOUND _etcd-server-ssl._tcp.example.com, error querying DNS SRV records for ' +
-        '_etcd-server querySrv ENOTFOUND _etcd-server._tcp.example.com. Publish one of the two for ' +
-        'example.com, or name the members with -initial-cluster',
+        'error setting up initial cluster: error querying DNS SRV records for ' + '_etcd-server-ssl querySrv ENOTFOUND _etcd-server-ssl._tcp.example.com, error ' + 'querying DNS SRV records for _etcd-server querySrv ENOTFOUND ' + '_etcd-server._tcp.example.com. Publish one of these SRV records for example.com, or ' + 'list the members with -initial-cluster',
     });
   });
 
@@ -231,8 +228,7 @@ describe('-discovery-srv', () => {
     await expect(attempt).rejects.toMatchObject({
       code: 'E_DISCOVERY',
       message:
-        'error setting up initial cluster: cannot find local etcd member "a" in SRV records: none ' +
-        'of them leads to http://10.9.9.9:1',
+        'error setting up initial cluster: cannot find local etcd member "a" in SRV records: ' + 'no record resolves to http://10.9.9.9:1',
     });
   });
 

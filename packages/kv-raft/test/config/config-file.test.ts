@@ -25,12 +25,12 @@ describe('a configuration file', () => {
   });
 
   it.each([
-    ['auto-compaction-retention: 1000', 'auto-compaction-retention has to be a text'],
-    ['name: yes', 'name has to be a text'],
-    ['log-outputs: stderr', 'log-outputs has to be a list'],
-    ['snapshot-count: "5000"', 'snapshot-count has to be a whole number, without quotes'],
-    ['grpc-keepalive-interval: 10s', 'has to be a number of nanoseconds'],
-    ['enable-pprof: "yes"', 'enable-pprof has to be true or false'],
+    ['auto-compaction-retention: 1000', 'auto-compaction-retention must be a string'],
+    ['name: yes', 'name must be a string'],
+    ['log-outputs: stderr', 'log-outputs must be a list'],
+    ['snapshot-count: "5000"', 'snapshot-count must be an integer, without quotes'],
+    ['grpc-keepalive-interval: 10s', 'must be a number of nanoseconds'],
+    ['enable-pprof: "yes"', 'enable-pprof must be true or false'],
   ])('%j is refused', (text, why) => {
     expect(() => load(text)).toThrow(why);
   });
@@ -39,8 +39,8 @@ describe('a configuration file', () => {
     const file = load('cert-file: /c\nkey-file: /k\nlisten-client-urls: https://127.0.0.1:1');
 
     expect(file.warnings).toEqual([
-      'c.yml has a setting that does not exist: cert-file. Did you mean client-transport-security.cert-file?',
-      'c.yml has a setting that does not exist: key-file. Did you mean client-transport-security.key-file?',
+      'c.yml has an unknown setting: cert-file. Did you mean client-transport-security.cert-file?',
+      'c.yml has an unknown setting: key-file. Did you mean client-transport-security.key-file?',
     ]);
     expect(readConfig([], {}, etcd, file)).toMatchObject({
       code: 1,

@@ -100,8 +100,8 @@ describe('a flag of the v3 API', () => {
     const [variableCode, byVariable] = refusal([], { [variable(name)]: value });
 
     expect([lineCode, variableCode]).toEqual([1, 1]);
-    expect(line).toContain(' cannot be used: use --enable-v3. ');
-    expect(line).toContain(`Leave out -${name} and the variable ${variable(name)}`);
+    expect(line).toContain(' is not supported: use --enable-v3. ');
+    expect(line).toContain(`Remove -${name}, and unset ${variable(name)}`);
     expect(byVariable).toBe(line);
   });
 
@@ -194,15 +194,15 @@ describe('the command line', () => {
     ],
     [
       ['-addr=nowhere'],
-      'invalid value "nowhere" for flag -addr: bad format in address specification (ip:port is wanted)',
+      'invalid value "nowhere" for flag -addr: bad format in address specification (expected ' + 'ip:port)',
     ],
     [
       ['-peer-addr=a.example:1'],
-      'invalid value "a.example:1" for flag -peer-addr: bad IP in address specification (ip:port is wanted)',
+      'invalid value "a.example:1" for flag -peer-addr: bad IP in address specification ' + '(expected ip:port)',
     ],
     [
       ['-bind-addr=10.0.0.1:x'],
-      'invalid value "10.0.0.1:x" for flag -bind-addr: strconv.ParseInt: parsing "x": invalid syntax (ip:port is wanted)',
+      'invalid value "10.0.0.1:x" for flag -bind-addr: strconv.ParseInt: parsing "x": ' + 'invalid syntax (expected ip:port)',
     ],
   ])('%j ends with 2 and says how to go on', (words, message) => {
     const read = readConfig(words, {});
@@ -244,7 +244,7 @@ describe('the command line', () => {
     ],
     [
       ['-discovery=127.0.0.1:2379/x'],
-      "error verifying flags, -discovery=127.0.0.1:2379/x is not a URL to ask: it has to be http://HOST[:PORT]/TOKEN or https. See 'etcd --help'.",
+      'error verifying flags, -discovery=127.0.0.1:2379/x is not a valid discovery URL: ' + "expected http://HOST[:PORT]/TOKEN, or the same with https. See 'etcd --help'.",
     ],
     [
       ['-addr=10.0.0.1:1', '-advertise-client-urls=http://a:1'],
@@ -252,11 +252,11 @@ describe('the command line', () => {
     ],
     [
       ['-watch-history=999'],
-      "error verifying flags, -watch-history[999] has to be 1000 or more, as in etcd. See 'etcd --help'.",
+      'error verifying flags, -watch-history[999] must be at least 1000, as in etcd. See ' + "'etcd --help'.",
     ],
     [
       ['-removed-exit-code=256'],
-      "error verifying flags, -removed-exit-code[256] has to be from 0 to 255. See 'etcd --help'.",
+      "error verifying flags, -removed-exit-code[256] must be between 0 and 255. See 'etcd --help'.",
     ],
     [['-initial-cluster=a='], 'error setting up initial cluster: Empty URL given for "a"'],
   ])('%j contradicts itself: exit 1', (words, message) => {

@@ -107,8 +107,7 @@ describe('a flag of etcd', () => {
     const words = ['--pre-vote', '--experimental-initial-corrupt-check', '--backend-batch-limit=0'];
 
     expect(config(words).notices).toEqual([
-      '-experimental-initial-corrupt-check=true changes nothing: a member checks the sums in its ' +
-        'own files. Compare members with etcdctl endpoint hashkv',
+      '-experimental-initial-corrupt-check=true has no effect: each member verifies the ' + 'checksums of its own files. To compare members, run etcdctl endpoint hashkv',
     ]);
   });
 
@@ -119,8 +118,7 @@ describe('a flag of etcd', () => {
     ];
 
     expect(config(words).notices).toEqual([
-      '--feature-gates=InitialCorruptCheck=true changes nothing: a member checks the sums in its ' +
-        'own files. Compare members with etcdctl endpoint hashkv',
+      '--feature-gates=InitialCorruptCheck=true has no effect: each member verifies the ' + 'checksums of its own files. To compare members, run etcdctl endpoint hashkv',
     ]);
     expect(config(['--feature-gates=InitialCorruptCheck=false']).notices).toEqual([]);
   });
@@ -129,10 +127,9 @@ describe('a flag of etcd', () => {
     const { warnings, notices } = config(['--experimental-compaction-batch-limit=5']);
 
     expect(warnings).toContain(
-      '--experimental-compaction-batch-limit is a name of etcd 3.5, and gone in 3.7: ' +
-        'use --compaction-batch-limit',
+      '--experimental-compaction-batch-limit is the etcd 3.5 name, and was removed in 3.7: ' + 'use --compaction-batch-limit',
     );
-    expect(notices).toEqual([expect.stringContaining('-compaction-batch-limit=5 changes nothing')]);
+    expect(notices).toEqual([expect.stringContaining('-compaction-batch-limit=5 has no effect')]);
   });
 
   it.each([
@@ -143,8 +140,7 @@ describe('a flag of etcd', () => {
     ],
     [
       ['--experimental-initial-corrupt-check', '--feature-gates=InitialCorruptCheck=true'],
-      'cannot specify both flags: --experimental-initial-corrupt-check and ' +
-        '--feature-gates=InitialCorruptCheck at the same time. Use the second',
+      'cannot specify both flags: --experimental-initial-corrupt-check and ' + '--feature-gates=InitialCorruptCheck at the same time. Use only --feature-gates',
     ],
     [
       ['--feature-gates=LeaseCheckpointPersist=true'],
@@ -152,30 +148,28 @@ describe('a flag of etcd', () => {
     ],
     [
       ['--feature-gates=SetMemberLocalAddr=true'],
-      '--feature-gates=SetMemberLocalAddr=true cannot be used: the system chooses the address from ' +
-        'which members call each other. Leave it out',
+      '--feature-gates=SetMemberLocalAddr=true is not supported: the operating system ' + 'chooses the source address of peer connections. Remove it',
     ],
     [
       ['--discovery-token=t', '--discovery-endpoints=127.0.0.1:1'],
-      expect.stringContaining('cannot be used: members are not found through the v3 API'),
+      expect.stringContaining('is not supported: v3 discovery is not supported'),
     ],
     [
       ['--client-crl-file=/c'],
-      '-client-crl-file=/c cannot be used: such certificates are not told apart here. Leave out ' +
-        '-client-crl-file and the variable ETCD_CLIENT_CRL_FILE',
+      '-client-crl-file=/c is not supported: Corral does not filter certificates by name or ' + 'by revocation list. Remove -client-crl-file, and unset ETCD_CLIENT_CRL_FILE',
     ],
     [
       ['--cipher-suites=TLS_OLD'],
-      'unexpected TLS cipher suite "TLS_OLD". Leave it out of -cipher-suites',
+      'unexpected TLS cipher suite "TLS_OLD". Remove it from -cipher-suites',
     ],
     [
       ['--auto-compaction-mode=revision', '--auto-compaction-retention=5m'],
-      '-auto-compaction-retention=5m is no value: write a number of revisions',
+      '-auto-compaction-retention=5m is invalid: use a number of revisions',
     ],
-    [['--bcrypt-cost=32'], '-bcrypt-cost=32 is no value: write a number from 4 to 31'],
+    [['--bcrypt-cost=32'], '-bcrypt-cost=32 is invalid: use a number from 4 to 31'],
     [
       ['--auto-compaction-retention=soon'],
-      '-auto-compaction-retention=soon is no value: write hours, or a time such as 5m',
+      '-auto-compaction-retention=soon is invalid: use a number of hours, or a duration such as 5m',
     ],
   ])('%j ends with 1 and says why', (words, message) => {
     expect(refusal(words)).toEqual([1, message]);
@@ -184,7 +178,7 @@ describe('a flag of etcd', () => {
   it.each([
     [
       '--grpc-keepalive-timeout=5',
-      'invalid value "5" for flag -grpc-keepalive-timeout: time: invalid duration "5" (write 5s or 1h30m)',
+      'invalid value "5" for flag -grpc-keepalive-timeout: time: invalid duration "5" (use a ' + 'value such as 5s or 1h30m)',
     ],
     [
       '--quota-backend-bytes=2G',
@@ -269,7 +263,7 @@ describe('a configuration file', () => {
     });
     expect(read.v3.grpc.keepaliveTimeoutMs).toBe(3_000);
     expect(read.warnings).toContain(
-      'etcd.yml has a setting that does not exist: snapshot-cout. Did you mean snapshot-count?',
+      'etcd.yml has an unknown setting: snapshot-cout. Did you mean snapshot-count?',
     );
   });
 
@@ -278,7 +272,7 @@ describe('a configuration file', () => {
 
     expect(read).toMatchObject({ name: 'n1', maxWals: 5 });
     expect(read.notices).toEqual([
-      'the settings are those of etcd.yml; other flags and variables do not count',
+      'using the configuration file etcd.yml; other flags and environment variables are ignored',
     ]);
   });
 
@@ -292,8 +286,8 @@ describe('a configuration file', () => {
   });
 
   it.each([
-    [['name'], 'etcd.yml is no list of settings: write NAME: VALUE, line by line'],
-    [{ name: { a: 1 } }, 'etcd.yml: name has to be a text'],
+    [['name'], 'etcd.yml is not a YAML mapping: write one NAME: VALUE per line'],
+    [{ name: { a: 1 } }, 'etcd.yml: name must be a string'],
   ])('%j is refused', (content, message) => {
     expect(() => readConfigFile(etcd, 'etcd.yml', content)).toThrow(message);
   });

@@ -7,8 +7,8 @@ describe('a setting', () => {
     ['max-txn-ops', '64', { kind: 'counts' }],
     ['heartbeat-interval', '', { kind: 'counts' }],
     ['auto-compaction-retention', '5m', { kind: 'counts' }],
-    ['snapshot-count', 'many', { kind: 'wrong', wanted: 'a whole number from 0 on' }],
-    ['quota-backend-bytes', '16MB', { kind: 'wrong', wanted: 'a whole number' }],
+    ['snapshot-count', 'many', { kind: 'wrong', wanted: 'a non-negative integer' }],
+    ['quota-backend-bytes', '16MB', { kind: 'wrong', wanted: 'an integer' }],
     ['auto-compaction-mode', 'daily', { kind: 'wrong', wanted: 'periodic or revision' }],
     ['max-txn-op', '64', { kind: 'unknown', nearest: 'max-txn-ops' }],
     ['colour', 'blue', { kind: 'unknown', nearest: undefined }],
@@ -27,7 +27,7 @@ describe('a setting', () => {
       'InitialCorruptCheck=true,CompactHashCheck=true',
       {
         kind: 'idle',
-        why: expect.stringMatching(/^a member checks the sums in its own files[^;]*$/) as string,
+        why: expect.stringMatching(/^each member verifies the checksums of its own files[^;]*$/) as string,
       },
     ],
     ['feature-gates', 'LeaseCheckpoint=false', { kind: 'counts' }],
@@ -36,7 +36,7 @@ describe('a setting', () => {
       'Nonsense=true',
       {
         kind: 'wrong',
-        wanted: expect.stringMatching(/^NAME=true with .*LeaseCheckpoint/) as string,
+        wanted: expect.stringMatching(/^NAME=true or NAME=false, where NAME is one of .*LeaseCheckpoint/) as string,
       },
     ],
     ['feature-gates', 'SetMemberLocalAddr=true', { kind: 'wrong' }],
@@ -72,7 +72,7 @@ describe('settings together', () => {
     ],
     [
       { ETCD_AUTO_COMPACTION_MODE: 'revision', ETCD_AUTO_COMPACTION_RETENTION: '5m' },
-      '-auto-compaction-retention=5m is no value: write a number of revisions',
+      '-auto-compaction-retention=5m is invalid: use a number of revisions',
     ],
     // The addresses of a member are not judged: they are still to be filled in.
     [{ ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379', ETCD_MAX_TXN_OPS: '5' }, undefined],

@@ -65,7 +65,7 @@ describe.each(sides)('the TLS flags for a $side', ({ side, prefix, variable, fie
   ])('end the start with 1 when there is only %s', (word, given) => {
     expect(refusal([word])).toEqual([
       1,
-      `KeyFile and CertFile must both be present[${given}]. Give both -${prefix}cert-file and ` +
+      `KeyFile and CertFile must both be present[${given}]. Set both -${prefix}cert-file and ` +
         `-${prefix}key-file, or neither\n`,
     ]);
   });
@@ -76,8 +76,8 @@ describe.each(sides)('the TLS flags for a $side', ({ side, prefix, variable, fie
 
     expect(refusal(words)).toEqual([
       1,
-      `cannot listen on TLS for ${url}: KeyFile and CertFile are not presented. Give ` +
-        `-${prefix}cert-file and -${prefix}key-file, or an http URL\n`,
+      `cannot listen on TLS for ${url}: KeyFile and CertFile are not presented. Set ` +
+        `-${prefix}cert-file and -${prefix}key-file, or use an http URL\n`,
     ]);
     expect(config([...words, ...pair]).warnings).toEqual([]);
   });
@@ -94,8 +94,7 @@ describe.each(sides)('the TLS flags for a $side', ({ side, prefix, variable, fie
     const own = config([...words, `-${prefix}trusted-ca-file=/ca`]).warnings;
 
     expect(warnings).toEqual([
-      `-${prefix}client-cert-auth without -${prefix}trusted-ca-file lets in everybody whose ` +
-        'certificate is signed by any public CA. Give the file of your own CA.',
+      `-${prefix}client-cert-auth without -${prefix}trusted-ca-file accepts any certificate ` + 'that is signed by a public CA. Specify your own CA file.',
     ]);
     expect([own, config(asked).warnings]).toEqual([[], []]);
   });

@@ -44,7 +44,7 @@ describe('a process that only its touches show', () => {
     await stopped.clock.advance(ms);
     // It does not ask its clock, which may have stood still, too.
     expect(stopped.lost).toHaveLength(ms === 0 ? 0 : 1);
-    expect(() => stopped.claim.confirm()).toThrow('another one took the directory over');
+    expect(() => stopped.claim.confirm()).toThrow('another process took over the directory');
     await stopped.clock.advance(4_000);
 
     expect(stopped.lost).toMatchObject([{ code: 'E_DATA_DIR_LOCKED' }]);
@@ -207,7 +207,7 @@ it.each([
 
 it.each([
   ['of this container', 'pid:[41]', 'process 7.'],
-  ['of another one', 'pid:[42]', 'process 7 of another container or machine.'],
+  ['of another one', 'pid:[42]', 'process 7 in another container or on another machine.'],
 ])('a holder %s is named as that', async (_what, space, who) => {
   const folder = temporaryFolder();
   let own = 'pid:[41]';

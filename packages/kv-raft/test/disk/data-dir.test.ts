@@ -69,7 +69,7 @@ describe('a data directory', () => {
     expect(log.lines).toEqual([
       {
         level: 'warn',
-        message: 'the data directory is open to others; 0700 is advised',
+        message: 'the data directory is accessible to other users; mode 0700 is recommended',
         fields: { dataDir, mode: '755' },
       },
     ]);
@@ -144,7 +144,7 @@ describe('a member on a real disk', () => {
     const failure = create(disk);
 
     await expect(failure).rejects.toMatchObject({ code: 'E_DATA_DIR_ACCESS' });
-    await expect(failure).rejects.toThrow('cannot begin a member in data directory /data: ENOSPC');
+    await expect(failure).rejects.toThrow('cannot create a member in data directory /data: ENOSPC');
     expect(disk.has('/data/member')).toBe(false);
   });
 
@@ -256,7 +256,7 @@ it('a member on a full disk starts when there is space, and says so once', async
 
   await (await opening).storage.close();
   expect(logger.lines.map(({ message }) => message)).toEqual([
-    'disk is full: the member starts when there is space',
+    'disk is full: the member will start when space is available',
   ]);
   expect(disk.opened.size).toBe(0);
 });
@@ -330,7 +330,7 @@ describe('a log folder of its own', () => {
 
     await expect(failure).rejects.toMatchObject({ code: 'E_WAL_FOREIGN' });
     await expect(failure).rejects.toThrow(
-      `the log folder /logs holds the log of member ${identity.memberId}`,
+      `the log directory /logs contains the log of member ${identity.memberId}`,
     );
     expect(disk.bytes(path).equals(before)).toBe(true);
   });

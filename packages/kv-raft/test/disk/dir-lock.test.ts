@@ -34,8 +34,8 @@ function expectTaken(folder: string): void {
 function expectRefused(folder: string, who = `process ${other}`): void {
   const before = readdirSync(folder);
   expect(() => lockDirectory(folder, process.pid)).toThrow(
-    `the data directory ${folder} is in use by ${who}. Stop it first, or give this member a data ` +
-      'directory of its own',
+    `the data directory ${folder} is in use by ${who}. Stop that process first, or use a different data ` +
+      'directory for this member',
   );
   expect(readdirSync(folder)).toEqual(before);
 }

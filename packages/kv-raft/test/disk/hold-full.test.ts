@@ -100,7 +100,7 @@ it('a member that lives keeps its sign', async () => {
 
   const starting = start(dataDir, () => utimesSync(join(dataDir, sign), 1, (beats += 1)));
 
-  await expect(starting).rejects.toThrow('in use by process 7 of another container');
+  await expect(starting).rejects.toThrow('in use by process 7 in another container');
   expect(existsSync(join(dataDir, sign))).toBe(true);
 });
 

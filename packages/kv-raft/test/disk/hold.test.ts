@@ -34,7 +34,7 @@ describe('a data directory', () => {
     first.release();
 
     await expect(hold(dataDir)).rejects.toThrow(
-      `the data directory ${dataDir} is in use by process ${process.pid}. Stop it first`,
+      `the data directory ${dataDir} is in use by process ${process.pid}. Stop that process first`,
     );
   });
 
@@ -105,7 +105,7 @@ describe('a data directory', () => {
     const clock = new ManualClock();
     await passing(clock, hold(two, { walDir, clock }));
 
-    expect(() => stopped.confirm()).toThrow(`${walDir} is not held by this process any more`);
+    expect(() => stopped.confirm()).toThrow(`no longer holds the lock on the data directory ${walDir}`);
   });
 
   it('with a log folder that another member uses is refused, and left free', async () => {
@@ -150,7 +150,7 @@ describe('a data directory on a file system that other kernels share', () => {
     const log = new RecordingLog();
 
     await expect(asked(true, log)).rejects.toThrow(
-      'in use by process 7 of another container or machine',
+      'in use by process 7 in another container or on another machine',
     );
     expect(log.lines[0]?.message).toContain('waiting to see whether');
   });

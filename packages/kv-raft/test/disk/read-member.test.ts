@@ -34,7 +34,7 @@ it('is all that the member has, and nothing changes on its disk', async () => {
 });
 
 it.each([
-  ['ENOENT', 'there is no member'],
+  ['ENOENT', 'it contains no member'],
   ['EACCES', 'it is not readable'],
 ])('says on %s that %s', async (errno, what) => {
   const { disk } = await openNew();

@@ -165,7 +165,7 @@ describe('damage', () => {
     const { path, offset } = recordsIn(killed, await lastIn(killed)).at(-2)!;
     flip(killed, path, offset + 20);
 
-    await expect(open(killed)).rejects.toThrow('and a good one follows');
+    await expect(open(killed)).rejects.toThrow('and a valid record follows');
   });
 
   it('by a file that ends too early is found unless only zeros are missing', async () => {
@@ -209,7 +209,7 @@ describe('damage', () => {
 
       disk.overwrite(path, whole.subarray(0, -1));
 
-      await expect(open(disk)).rejects.toThrow(`it is cut off: it had ${whole.length} bytes`);
+      await expect(open(disk)).rejects.toThrow(`it is truncated: its original size was ${whole.length} bytes`);
     },
   );
 
@@ -245,8 +245,8 @@ describe('damage', () => {
       `${third?.path ?? ''} is damaged at offset ${third?.offset ?? 0}: the record there is damaged`,
     );
     await expect(failure).rejects.toThrow(
-      'Entries up to 3 are readable; later ones that this member acknowledged may be lost, so it ' +
-        'does not start. Remove this member from the cluster, delete its data directory, and add ' +
+      'Entries up to 3 are readable; later entries that this member acknowledged may be lost, so it ' +
+        'cannot start. Remove this member from the cluster, delete its data directory, and add ' +
         'it again',
     );
   });
@@ -259,7 +259,7 @@ describe('damage', () => {
     flip(disk, path, offset + 30);
 
     await expect(open(disk)).rejects.toThrow(
-      `damaged at offset ${offset}: the record there is damaged, and a good one follows at offset ` +
+      `damaged at offset ${offset}: the record there is damaged, and a valid record follows at offset ` +
         `${places[number + 1]?.offset}.`,
     );
   });
@@ -309,7 +309,7 @@ describe('damage', () => {
     const [first = '', second = ''] = await segments(disk);
     disk.overwrite(`${walFolder}/${second}`, disk.bytes(`${walFolder}/${first}`));
 
-    await expect(open(disk)).rejects.toThrow(`it was written as ${first}`);
+    await expect(open(disk)).rejects.toThrow(`its original name was ${first}`);
   });
 
   it('is a segment of another life of the log, where records of this one may be missing', async () => {
@@ -319,7 +319,7 @@ describe('damage', () => {
     disk.overwrite(path, (await longLog('y')).bytes(path));
 
     await expect(open(disk)).rejects.toThrow(
-      `${path} is damaged at offset 0: it does not continue the segment before it`,
+      `${path} is damaged at offset 0: it does not continue the previous segment`,
     );
   });
 
@@ -327,7 +327,7 @@ describe('damage', () => {
     const disk = await smallLog();
     for (const name of await segments(disk)) await disk.remove(`${walFolder}/${name}`);
 
-    await expect(open(disk)).rejects.toThrow(`${walFolder} holds no log segment`);
+    await expect(open(disk)).rejects.toThrow(`${walFolder} contains no log segment`);
   });
 
   it.each([
@@ -381,7 +381,7 @@ describe('damage', () => {
     foreign.bytes.copy(bytes, end);
     disk.overwrite(path, bytes);
 
-    await expect(open(disk)).rejects.toThrow('does not continue the one before it');
+    await expect(open(disk)).rejects.toThrow('does not continue the previous one');
   });
 
   it('is a whole record of a type that this server does not know, not a torn tail', async () => {
@@ -396,7 +396,7 @@ describe('damage', () => {
 
     await expect(open(disk)).rejects.toMatchObject({
       code: 'E_WAL_DAMAGED',
-      message: expect.stringContaining('type 9, which this server does not know') as string,
+      message: expect.stringContaining('the record has the unknown type 9') as string,
       details: { offset: end },
     });
   });
@@ -418,7 +418,7 @@ describe('damage', () => {
 
     await save(storage, [[entry(7, 1)]], hard(0));
 
-    await expect(open(disk)).rejects.toThrow('the term goes backwards');
+    await expect(open(disk)).rejects.toThrow('the term decreases');
   });
 });
 
@@ -428,10 +428,10 @@ describe('the head of a segment', () => {
       'begins with other letters',
       0,
       'E_WAL_DAMAGED',
-      'it does not begin like a segment (damage, or',
+      'it has no valid segment header (it is damaged, or',
     ],
     ['has another format', 7, 'E_WAL_VERSION', 'has format 17; this server reads formats up to 3'],
-    ['has a damaged member id', 20, 'E_WAL_DAMAGED', 'the checksum of its head does not match'],
+    ['has a damaged member id', 20, 'E_WAL_DAMAGED', 'the checksum of its header does not match'],
   ])('that %s is refused', async (_what, offset, code, message) => {
     const disk = await smallLog();
     const [name = ''] = await segments(disk);
@@ -459,8 +459,8 @@ describe('the head of a segment', () => {
 
     const failure = open(disk);
 
-    await expect(failure).rejects.toThrow(`${path} is no log of this server`);
-    await expect(failure).rejects.toThrow('etcd itself wrote it');
+    await expect(failure).rejects.toThrow(`${path} is not a Corral log`);
+    await expect(failure).rejects.toThrow('it was written by real etcd');
     await expect(failure).rejects.toThrow('Copy the data directory before');
     await expect(failure).rejects.not.toThrow('delete');
   });
@@ -514,7 +514,7 @@ describe('snapshots at the start', () => {
     expect(recovered.entries.map(({ index }) => index)).toContain(5);
     expect(disk.has(`${newest}.broken`)).toBe(true);
     expect(log.lines.map(({ message }) => message)).toContain(
-      'a snapshot is damaged; trying the one before',
+      'a snapshot is damaged; trying the previous one',
     );
   });
 

@@ -131,7 +131,7 @@ describe('a snapshot file on a real disk', () => {
     await expect(read(path, { ...identity, clusterId: 'c2' })).rejects.toMatchObject({
       code: 'E_WAL_FOREIGN',
     });
-    await expect(read(renamed)).rejects.toThrow(`it was written as ${snapshotName(meta)}`);
+    await expect(read(renamed)).rejects.toThrow(`its original name was ${snapshotName(meta)}`);
   });
 
   it.each(['write', 'sync', 'create', 'rename'] as const)(

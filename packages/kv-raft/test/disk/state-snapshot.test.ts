@@ -70,9 +70,9 @@ describe('a snapshot of the state', () => {
   });
 
   it.each([
-    ['is empty', [], 'it has no readable head'],
-    ['begins with something else', ['?'], 'it has no readable head'],
-    ['has a later format', ['{"format":3}'], 'its format 3 is that of a later version'],
+    ['is empty', [], 'its header is not readable'],
+    ['begins with something else', ['?'], 'its header is not readable'],
+    ['has a later format', ['{"format":3}'], 'its format 3 is from a newer version of Corral: use that version'],
     ['ends behind a section', ['{"format":2}', 'a', ''], 'it ends before the name of a section'],
   ])('that %s is refused', (_, chunks, message) => {
     const read = (): unknown => {

@@ -103,9 +103,9 @@ describe('what cannot be brought', () => {
   };
 
   it.each([
-    ['nothing', () => join(temporaryFolder(), 'gone'), 'E_ETCD_MISSING there is no PATH'],
+    ['nothing', () => join(temporaryFolder(), 'gone'), 'E_ETCD_MISSING PATH does not exist'],
     ['an empty file', () => fileOf(''), 'E_ETCD_DAMAGED PATH is empty'],
-    ['a short text', () => fileOf('k1=v1\n'), 'E_ETCD_MISSING PATH is no snapshot of etcd'],
+    ['a short text', () => fileOf('k1=v1\n'), 'E_ETCD_MISSING PATH is not an etcd snapshot'],
     [
       'a link to itself',
       () => {
@@ -118,32 +118,32 @@ describe('what cannot be brought', () => {
     [
       'another file',
       () => fileOf('apiVersion: v1\n'.repeat(1_000)),
-      'E_ETCD_DAMAGED Cannot read PATH as a database of etcd: it is no database of etcd.',
+      'E_ETCD_DAMAGED Cannot read PATH as an etcd database: it has no valid header.',
     ],
     [
       'half a snapshot',
       () => fileOf(snapshot().subarray(0, 9_000)),
-      'E_ETCD_DAMAGED Cannot read PATH as a database of etcd: it is cut off.',
+      'E_ETCD_DAMAGED Cannot read PATH as an etcd database: it is truncated.',
     ],
     [
       'half a packed snapshot',
       () => fileOf(gzipSync(snapshot()).subarray(0, 900)),
-      'E_ETCD_DAMAGED PATH cannot be unpacked: unexpected end of file',
+      'E_ETCD_DAMAGED PATH cannot be decompressed: unexpected end of file',
     ],
     [
       'a snapshot with a changed byte',
       () => fileOf(Buffer.concat([snapshot(), Buffer.alloc(32)])),
-      'E_ETCD_DAMAGED Cannot read PATH as a database of etcd: its SHA-256 is wrong.',
+      'E_ETCD_DAMAGED Cannot read PATH as an etcd database: its SHA-256 checksum does not match.',
     ],
     [
       'an archive',
       () => fileOf(gzipSync(Buffer.concat([Buffer.alloc(257), Buffer.from('ustar\0')]))),
-      'E_ETCD_MISSING PATH is an archive of tar: unpack it first',
+      'E_ETCD_MISSING PATH is a tar archive: extract it first',
     ],
     [
       'an empty folder',
       () => temporaryFolder(),
-      'E_ETCD_MISSING PATH has no data of etcd: neither a folder "member" nor a file snapshot.db is in it',
+      'E_ETCD_MISSING PATH contains no etcd data: it has neither a "member" directory nor a ' + 'snapshot.db file',
     ],
     [
       'the folder of a proxy',
@@ -152,12 +152,12 @@ describe('what cannot be brought', () => {
         mkdirSync(join(path, 'proxy'));
         return path;
       },
-      'E_ETCD_MISSING PATH is the folder of a proxy, which has no keys',
+      'E_ETCD_MISSING PATH is the data directory of a proxy, which has no keys',
     ],
     [
       'the folder around that of a member',
       () => join(member().dataDir, '..'),
-      'E_ETCD_MISSING PATH has folders of members in it: name one of them',
+      'E_ETCD_MISSING PATH contains the data directories of members: specify one of them',
     ],
     [
       'a member without its log',
@@ -166,7 +166,7 @@ describe('what cannot be brought', () => {
         rmSync(join(dataDir, 'member/wal'), { recursive: true });
         return dataDir;
       },
-      'E_ETCD_DAMAGED PATH lacks the log of its member: there is no PATH/member/wal',
+      'E_ETCD_DAMAGED PATH has no write-ahead log: PATH/member/wal does not exist',
     ],
     [
       'a member with a damaged database',
@@ -175,8 +175,7 @@ describe('what cannot be brought', () => {
         cpSync(fileOf('x'.repeat(9_000)), join(dataDir, 'member/snap/db'));
         return dataDir;
       },
-      'E_ETCD_DAMAGED Cannot read PATH/member/snap/db as a database of etcd: it is no database of etcd. ' +
-        'Nothing was changed. Take the data directory of another member, or a backup',
+      'E_ETCD_DAMAGED Cannot read PATH/member/snap/db as an etcd database: it has no valid ' + 'header. Nothing was changed. Use the data directory of another member, or a backup',
     ],
   ])('is %s: the reason is said', async (_what, make, text) => {
     expect(await refusal(make())).toBe(text);

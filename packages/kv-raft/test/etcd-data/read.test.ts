@@ -318,8 +318,7 @@ describe('the v3 API', () => {
 
     expect(known).toBe('HASH');
     await expect(reading()).rejects.toThrow(
-      `the user bob was added just before the etcd in ${dataDir} was killed, and has no hash of the ` +
-        'password yet. Start it once more and stop it by SIGTERM',
+      `the user bob was added just before the etcd in ${dataDir} was killed, so the password ` + 'hash was not saved. Start that etcd once more and stop it with SIGTERM',
     );
   });
 });
@@ -345,7 +344,7 @@ describe('damage', () => {
     expect(failure).toContain(
       `${path} is damaged at offset ${before.length}: the checksum does not match. Entries up to 2 are`,
     );
-    expect(failure).toContain('Nothing was changed. Take the data directory of another member');
+    expect(failure).toContain('Nothing was changed. Use the data directory of another member');
     expect(failure).not.toMatch(/delete|remove/);
     expect(isEtcdData({ dataDir })).toBe(true);
   });
@@ -372,7 +371,7 @@ describe('damage', () => {
     late.cut();
     late.files.delete(segmentName(0, 0));
 
-    await expect(read(writer)).rejects.toThrow('ends at entry 3, though entry 9 was committed');
+    await expect(read(writer)).rejects.toThrow('ends at entry 3, but entry 9 was committed');
     await expect(read(holed)).rejects.toThrow('a log file is missing in');
     await expect(read(late)).rejects.toThrow('behind entry 0');
   });
@@ -382,8 +381,8 @@ describe('an unknown version', () => {
   const named = v2Request({ method: 'PUT', path: '/0/version', value: '3.8.0' });
 
   it.each([
-    ['by its name', [{ data: named }], 'is the data of a real etcd 3.8'],
-    ['by its requests', [{ data: message({ 1303: message({ 1: 'x' }) }) }], 'a newer etcd (1303)'],
+    ['by its name', [{ data: named }], 'was written by etcd 3.8'],
+    ['by its requests', [{ data: message({ 1303: message({ 1: 'x' }) }) }], 'a newer version of etcd (1303)'],
     ['by its entries', [{ type: 2, data: Buffer.alloc(0) }], 'unknown kind 2'],
   ])('is said, %s', async (_how, entries, text) => {
     const writer = log();

@@ -114,7 +114,7 @@ describe.runIf(etcdFound)('a real etcd 3.4', { concurrent: true }, () => {
 
     await readEtcdData({ dataDir }, log);
 
-    const text = `${dataDir} also holds keys of the v3 API`;
+    const text = `${dataDir} also contains v3 keys`;
     expect(hasV3Keys(join(dataDir, 'member', 'snap', 'db'))).toBe(count > 0);
     expect(log.lines.filter(({ message }) => message.startsWith(text))).toHaveLength(count && 1);
   });
@@ -173,7 +173,7 @@ describe.runIf(etcdFound)('a real etcd 3.4', { concurrent: true }, () => {
 
     await expect(startOn(dataDir)).rejects.toMatchObject({
       code: 'E_ETCD_RUNNING',
-      message: expect.stringContaining(`a real etcd runs on ${dataDir}`) as string,
+      message: expect.stringContaining(`a real etcd is using ${dataDir}`) as string,
     });
     const tools = { clock: systemClock, logger: silentLogger, pid: process.pid };
     await expect(bringData(dataDir, tools)).rejects.toMatchObject({ code: 'E_ETCD_RUNNING' });
@@ -203,7 +203,7 @@ describe.runIf(etcdFound)('a real etcd 3.4', { concurrent: true }, () => {
     await expect(startOn(dataDir)).rejects.toMatchObject({
       code: 'E_ETCD_CHANGED',
       message: expect.stringMatching(
-        /holds \d+ later writes of a real etcd .* start with --data-dir .*real\.corral;/,
+        /contains \d+ later writes of a real etcd .* start with --data-dir .*real\.corral\. /,
       ) as string,
     });
   });

@@ -34,7 +34,7 @@ vi.mock('../../src/disk/hold.js', () => ({
 
 it.each([
   ['is at work', { file: 'member.tmp/snap/first', isAtWork: true }, 'in use by process 7'],
-  ['is done', { file: 'member/snap/first', isAtWork: false }, 'exists. Name a folder'],
+  ['is done', { file: 'member/snap/first', isAtWork: false }, 'exists. Use --data-dir'],
 ])('a restore leaves alone what another made that %s', async (_when, theirs, why) => {
   const folder = temporaryFolder();
   Object.assign(other, theirs);

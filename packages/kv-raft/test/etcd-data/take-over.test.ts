@@ -66,8 +66,8 @@ describe('the data of a real etcd 3.4', () => {
     expect(parsed(kept).node?.value).toBe('1');
     expect([second.memberId, third.memberId]).toEqual([first.memberId, first.memberId]);
     const text = log.lines.map(({ message }) => message).join('\n');
-    expect(text).toContain(`${dataDir} is the data of a real etcd 3.4 and stays as it is`);
-    expect(text).toContain(`going on in ${dataDir}.corral, which began with the data of etcd in`);
+    expect(text).toContain(`of a real etcd 3.4 from ${dataDir}, which was not modified`);
+    expect(text).toContain(`using ${dataDir}.corral, which was imported from the etcd data in`);
     expect(untouched).toEqual(files);
   });
 
@@ -80,7 +80,7 @@ describe('the data of a real etcd 3.4', () => {
 
     await expect(startOn(dataDir)).rejects.toMatchObject({
       code: 'E_ETCD_CHANGED',
-      message: expect.stringContaining(`${dataDir} holds keys of another real etcd`) as string,
+      message: expect.stringContaining(`${dataDir} contains keys of another real etcd`) as string,
     });
   });
 
@@ -101,7 +101,7 @@ describe('the data of a real etcd 3.4', () => {
 
     await expect(startOn(dataDir)).rejects.toMatchObject({
       code: 'E_ETCD_CHANGED',
-      message: expect.stringContaining(`${dataDir} holds later writes of a real etcd`) as string,
+      message: expect.stringContaining(`${dataDir} contains later writes of a real etcd`) as string,
     });
   });
 
@@ -118,7 +118,7 @@ describe('the data of a real etcd 3.4', () => {
     const warnings = log.lines.filter(({ level }) => level === 'warn');
     expect(warnings.map(({ message }) => message)).toContainEqual(
       expect.stringMatching(
-        /^cannot tell whether a real etcd wrote to .*real after .* is damaged at/,
+        /^cannot determine whether a real etcd wrote to .*real after .* is damaged at/,
       ),
     );
   });
@@ -209,7 +209,7 @@ describe('a member of several', () => {
     await expect(startOn(dataDir)).rejects.toMatchObject({
       code: 'E_ETCD_MEMBERS',
       message: expect.stringMatching(
-        /one of 3 members .* start once with --force-new-cluster on the directory of one .*"etcdctl member add n2 http:\/\/10\.0\.0\.2:2380" or "etcdctl member add n3 /,
+        /one of 3 members .* start once with --force-new-cluster on the directory of a member .*"etcdctl member add n2 http:\/\/10\.0\.0\.2:2380" or "etcdctl member add n3 /,
       ) as string,
     });
     expect(existsSync(`${dataDir}.corral`)).toBe(false);
@@ -235,7 +235,7 @@ describe('a place', () => {
     await expect(startOn(dataDir)).rejects.toMatchObject({
       code: 'E_ETCD_PLACE',
       message: expect.stringMatching(
-        /EEXIST.*choose another place: "etcd2 backup --data-dir .*real --backup-dir DIR"/,
+        /EEXIST.*copy it to another location: run "etcd2 backup --data-dir .*real --backup-dir DIR"/,
       ) as string,
     });
   });
@@ -251,7 +251,7 @@ describe('a place', () => {
 
     await expect(startOn(join(folder, 'real'))).rejects.toMatchObject({
       code: 'E_ETCD_PLACE',
-      message: expect.stringContaining('on another file system. To go over, choose') as string,
+      message: expect.stringContaining('on another file system. To migrate the data, copy') as string,
     });
   });
 });

@@ -118,7 +118,7 @@ describe('the replicated state', () => {
 
     const skipping = (): void => applier.apply(setEntry(3, 'a', 'x'));
 
-    expect(skipping).toThrow('entry 3 cannot follow 1: the log has a hole');
+    expect(skipping).toThrow('entry 3 cannot follow 1: the log has a gap');
     expect(skipping).toThrow(expect.objectContaining({ code: 'E_SNAPSHOT_CONTENT' }));
   });
 
@@ -233,7 +233,7 @@ describe('the state of both APIs', () => {
     expect([before.has, after.has]).toEqual([false, true]);
     expect(restored).toEqual([5, true, 4]);
     expect([counter.content.total, other.hasV3, other.appliedTerm]).toEqual([0, false, 1]);
-    expect(() => make().applier.restore(after.meta, after.chunks)).toThrow('data of the v3 API');
+    expect(() => make().applier.restore(after.meta, after.chunks)).toThrow('the snapshot contains v3 data');
     expect(() => make().applier.restore(before.meta, before.chunks)).not.toThrow();
   });
 
@@ -248,7 +248,7 @@ describe('the state of both APIs', () => {
     expect(all.map((data) => applier.accepts(data))).toEqual([true, true, false, false]);
     // The gate refuses them, with its reason.
     expect(all.map((data) => old.accepts(data))).toEqual([true, true, true, false]);
-    expect(() => old.apply(v3Entry(1, add(1)))).toThrow('entry 1 is of the v3 API');
+    expect(() => old.apply(v3Entry(1, add(1)))).toThrow('entry 1 contains v3 data');
   });
 
   it('takes a long command in parts; nothing else is applied, and nobody told, until it has ended', () => {

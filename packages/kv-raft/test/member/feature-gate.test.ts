@@ -123,7 +123,7 @@ describe('the gate of a leader', () => {
     change: { kind: 'addLearner', node: 'd4', context: memberEntry(91, 'd4').change!.context },
   };
   const noV3 = 'the v3 API begins when all members serve it; not yet: ';
-  const noLearners = 'learners begin when all members know them; not yet: ';
+  const noLearners = 'learners can be added once all members support them; not yet supported by: ';
 
   it('stays shut for a new leader that has yet to learn who has started', () => {
     const { gate, at } = gateOf();
@@ -182,7 +182,7 @@ describe('the gate of a leader', () => {
     expect(reasons.map((reason) => FeatureGate.isRefusal(reason))).toEqual([true, false]);
   });
 
-  const tellsV3 = `the cluster holds data of the v3 API: members need ${startWithV3} from now on`;
+  const tellsV3 = `the cluster contains v3 data: members need ${startWithV3} from now on`;
   const tellsLearners = `the cluster has learners: members need ${startWithV3} from now on`;
   it.each([
     ['entries of v2', [memberEntry(9, 'd4')], [], [], []],

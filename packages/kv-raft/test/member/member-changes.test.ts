@@ -244,7 +244,7 @@ describe('a leader', () => {
 
     expect([before, after, await setup.turn()]).toEqual([[], ['add d4'], []]);
     expect(setup.log.lines.map(({ message }) => message)).toEqual([
-      'a new member is connected and counts from now on',
+      'a new member is connected and now counts toward the quorum',
     ]);
   });
 

@@ -96,10 +96,10 @@ describe('a second machine', () => {
     const old = new Applier(nobody);
 
     expect(() => old.restore({ index: 1, term: 1, voters: [] }, snapshotOf(applier))).toThrow(
-      'the snapshot has data of the v3 API: start a version that serves it',
+      'the snapshot contains v3 data: start a version that serves that API',
     );
     expect(() => new Applier(nobody).apply(addEntry(1, 1))).toThrow(
-      'entry 1 is of the v3 API: start a version that serves it',
+      'entry 1 contains v3 data: start a version that serves that API',
     );
   });
 });

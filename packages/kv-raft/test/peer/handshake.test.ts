@@ -35,7 +35,7 @@ describe('a peer that dials', () => {
       'cluster ID mismatch: this member belongs to c1, not to c2',
     ],
     ['another addressee', { to: 'z' }, 'wrong-addressee', 'this is member a, not z'],
-    ['another protocol', { protocol: 2 }, 'protocol', 'protocol 2 is not spoken here'],
+    ['another protocol', { protocol: 2 }, 'protocol', 'protocol version 2 is not supported'],
     ['a removed member', { from: 'gone' }, 'removed', 'member gone was removed from the cluster'],
   ])('is refused with a reason when it names %s', async (_what, hello, reason, message) => {
     const a = await startPeer('a');
@@ -225,7 +225,7 @@ describe('a connected peer', () => {
   it.each([
     ['a damaged frame', badSum, 'a frame is damaged: its checksum does not match'],
     ['a frame of an absurd size', Buffer.from([0x7f, 0, 0, 0, 0, 0, 0, 0, 0]), 'is not allowed'],
-    ['a message that cannot be read', append, 'a frame holds no well-formed message'],
+    ['a message that cannot be read', append, 'a frame does not contain a well-formed message'],
   ])('that sends %s loses its connection and nothing else', async (_what, bytes, reason) => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
@@ -341,7 +341,7 @@ it('closing ends every connection, also those that have said nothing yet', async
 
 describe('a peer that understands less than the cluster needs', () => {
   const message =
-    'this cluster holds data of the v3 API: start member b with etcd or etcd2 --enable-v3 of Corral 0.2.0 or later';
+    'this cluster contains v3 data: start member b with etcd or etcd2 --enable-v3 of Corral ' + '0.2.0 or later';
 
   it('is let in until then, and told what to start afterwards', async () => {
     const a = await startPeer('a', { level: 2 });

@@ -42,7 +42,7 @@ describe('ids that this member does not know', () => {
     expect(await refused.answer()).toEqual({
       ok: false,
       reason: 'crowded',
-      message: '32 members that are not known here are connected already',
+      message: '32 unknown members are already connected',
     });
     expect([await member.answer(), await again.answer()]).toEqual([{ ok: true }, { ok: true }]);
     strangers[0]!.socket.destroy();

@@ -17,7 +17,7 @@ it('etcd2 serves it from beside, and etcdctl backs it up', async () => {
   await using etcd2 = spawnEtcd2(plan!.words);
   await settled(plan!.url);
 
-  const line = await etcd2.logged('is the data of a real etcd 3.4');
+  const line = await etcd2.logged('imported the keys, users and roles of a real etcd 3.4');
   const after = await served(plan!.url);
   const words = ['backup', '--data-dir', dataDir, '--backup-dir', join(directory.path, 'two')];
   expect(await run(ownEtcdctl, words)).toMatchObject({ code: 0 });
@@ -56,5 +56,5 @@ it('a removed member names the folders that it lived in, not those of the real e
     dataDir: `${dataDir}.corral`,
     walDir: `${walDir}.corral`,
   });
-  await removed.logged(`start a new member with another data-dir: ${dataDir} holds the data of`);
+  await removed.logged(`use a different data-dir for a new member: ${dataDir} contains the data of`);
 });

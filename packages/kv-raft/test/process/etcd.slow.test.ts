@@ -97,10 +97,10 @@ describe('etcd with a configuration file', () => {
 
 describe('etcd that does not start', () => {
   it.each([
-    [['gateway', 'start'], 2, 'etcd gateway is not here: give clients the URLs of all members'],
-    [['--config-file=/none'], 1, 'cannot read the settings in /none: ENOENT'],
-    [['--log-outputs=/none/log'], 1, 'cannot write the log that -log-outputs names: ENOENT'],
-    [['--client-crl-file=/c'], 1, '-client-crl-file=/c cannot be used: '],
+    [['gateway', 'start'], 2, 'etcd gateway is not supported: give clients the URLs of all members'],
+    [['--config-file=/none'], 1, 'cannot read the configuration file /none: ENOENT'],
+    [['--log-outputs=/none/log'], 1, 'cannot open the log file in -log-outputs: ENOENT'],
+    [['--client-crl-file=/c'], 1, '-client-crl-file=/c is not supported: '],
   ])('for %j says why', async (words, code, message) => {
     await using failed = etcd(...words);
 

@@ -118,7 +118,7 @@ describe.each([
         await first[Symbol.asyncDispose]();
       }
       await using second = spawnEtcd2(words);
-      const said = /ready to serve client requests|starts when there is space/;
+      const said = /ready to serve client requests|will start when space is available/;
       await poll(
         () => said.test(second.stderr()) || undefined,
         patience('the member says how it is'),

@@ -12,7 +12,7 @@ import { V3Client } from '../support/v3-client.js';
 
 const program = join(import.meta.dirname, '../../bin/etcd.js');
 const ready = 'ready to serve client requests';
-const noLeader = 'serves without a leader';
+const noLeader = 'serving clients without a leader';
 const soon = { timeoutMs: 30_000, clock: systemClock };
 
 function start({ words }: Pick<ClusterMember, 'words'>, ...more: readonly string[]): Etcd2 {

@@ -176,7 +176,7 @@ describe.runIf(etcdFound)('a real etcd that takes us for a peer', () => {
     etcd.stderr.on('data', (data: Buffer) => (theirLog += data.toString('utf8')));
     await using etcd2 = spawnEtcd2(ours!.words);
     try {
-      const line = await etcd2.logged('a real etcd tries to join this Raft group');
+      const line = await etcd2.logged('a real etcd member is trying to join this cluster');
       await poll(() => (theirLog.includes(ours!.peerUrl.slice(7)) ? true : undefined), {
         what: 'the other side to say so',
         timeoutMs: 15_000,
@@ -185,7 +185,7 @@ describe.runIf(etcdFound)('a real etcd that takes us for a peer', () => {
       const leader = await get(ours!.url, '/v2/members/leader');
 
       expect(line.msg).toContain(
-        'share discovery, proxies and clients, never one group of members',
+        'share discovery, proxies and clients, but cannot be members of the same cluster',
       );
       expect([leader.status, leader.body]).toEqual([503, '{"message":"During election"}']);
       expect(etcd2.child.exitCode).toBeNull();

@@ -214,8 +214,8 @@ describe('a start or a restore', () => {
   const to = (name: string): string => `--data-dir=${place(name)}`;
 
   it.each([
-    ['that are not there', () => place('none'), /cannot begin with the data in .* no such file/],
-    ['of the v3 API without it', () => file, /has keys of the v3 API: start all .* -enable-v3/],
+    ['that are not there', () => place('none'), /cannot initialize the cluster from .* no such file/],
+    ['of the v3 API without it', () => file, /contains v3 keys: start all .* -enable-v3/],
   ])(
     'of a member with initial data %s is refused, and begins none',
     async (_why, path, message) => {
@@ -282,7 +282,7 @@ describe('a start or a restore', () => {
     const ran = await snapshot('restore', file, `--data-dir=${directory.path}`);
 
     expect([ran.code, ran.stdout]).toEqual([1, '']);
-    expect(ran.stderr).toMatch(/^Error: data-dir ".*" exists\. Name a folder .* --data-dir\n$/);
+    expect(ran.stderr).toMatch(/^Error: data-dir ".*" exists\. Use --data-dir to specify a new directory\n$/);
     expect(existsSync(join(directory.path, 'member'))).toBe(false);
   });
 
@@ -313,10 +313,10 @@ describe('a start or a restore', () => {
     const unnamed = await snapshot('restore', to('never'));
 
     expect(answers).toEqual([
-      expect.stringMatching(/^1 Error: .* its SHA-256 is wrong/),
+      expect.stringMatching(/^1 Error: .* its SHA-256 checksum does not match/),
       expect.stringMatching(/^1 Error: snapshot missing hash but --skip-hash-check=false/),
-      expect.stringMatching(/^1 Error: .* it is cut off/),
-      expect.stringMatching(/^1 Error: .* no database of etcd/),
+      expect.stringMatching(/^1 Error: .* it is truncated/),
+      expect.stringMatching(/^1 Error: .* etcd database: it has no valid header/),
       expect.stringMatching(/^1 Error: open .*none: no such file or directory\n/),
       expect.stringMatching(/^1 Error: couldn't find local name "x" in the initial cluster/),
     ]);
@@ -349,7 +349,7 @@ describe('a start or a restore', () => {
     expect(ran.code, ran.stderr).toBe(0);
     expect(kvs.map(({ key }) => key)).toEqual(['a', 'leased']);
     expect(log.lines.map(({ message }) => message)).toContain(
-      '-initial-data is not read: this member has data',
+      '-initial-data is ignored: this member already has data',
     );
   });
 });

@@ -307,7 +307,7 @@ describe.runIf(opensslFound)('certificate files that change', () => {
     );
 
     expect(halfway.message).toBe(
-      'the changed certificate files cannot be used; going on with the old ones',
+      'the changed certificate files cannot be used; keeping the previous certificates',
     );
     expect(halfway.fields['error']).toContain('key values mismatch');
     expect(during.subject.CN).toBe('server');

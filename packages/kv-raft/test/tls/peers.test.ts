@@ -87,13 +87,13 @@ const bad: readonly {
     what: 'names nobody',
     make: () => ca!.issue('nobody', { san: '' }),
     asListener: /IP: 127\.0\.0\.1 is not in the cert's list/,
-    asDialler: /names none of 127\.0\.0\.1, but no names/,
+    asDialler: /is not valid for any of 127\.0\.0\.1; it lists no names/,
   },
   {
     what: 'names another machine',
     make: () => ca!.issue('elsewhere', { san: 'IP:127.0.0.2,DNS:elsewhere' }),
     asListener: /IP: 127\.0\.0\.1 is not in the cert's list: 127\.0\.0\.2/,
-    asDialler: /names none of 127\.0\.0\.1, but IP Address:127\.0\.0\.2, DNS:elsewhere/,
+    asDialler: /is not valid for any of 127\.0\.0\.1; it lists IP Address:127\.0\.0\.2, DNS:elsewhere/,
   },
   {
     what: 'is for clients only',

@@ -32,28 +32,28 @@ const doubtful: readonly (readonly [string, Asked, number, number, string])[] = 
     put('application/json', '{"value":"secret"}'),
     415,
     210,
-    'a body of type "application/json" is not read: send it as application/x-www-form-urlencoded',
+    'a body of type "application/json" is ignored: send it as application/x-www-form-urlencoded',
   ],
   [
     'a body without a type',
     put(undefined, 'value=secret'),
     415,
     210,
-    'a body of type "" is not read: send it as application/x-www-form-urlencoded',
+    'a body of type "" is ignored: send it as application/x-www-form-urlencoded',
   ],
   [
     'a misspelt parameter of the query',
     put(formType, 'value=secret', '?prevIndx=7'),
     400,
     209,
-    'there is no parameter "prevIndx"; did you mean "prevIndex"?',
+    'unknown parameter "prevIndx"; did you mean "prevIndex"?',
   ],
   [
     'a misspelt parameter of the form',
     put(formType, 'value=secret&preValue=secret'),
     400,
     209,
-    'there is no parameter "preValue"; did you mean "prevValue"?',
+    'unknown parameter "preValue"; did you mean "prevValue"?',
   ],
 ];
 
@@ -75,7 +75,7 @@ describe('what does not say what it means', () => {
   it('is refused also where no parameter is alike, which only then is told', async () => {
     const answer = await exchange(strict.url, put(formType, 'value=a&b', '?x=1'));
 
-    expect(parsed(answer).cause).toBe('there is no parameter "x"');
+    expect(parsed(answer).cause).toBe('unknown parameter "x"');
   });
 
   it('is taken as etcd takes it, and logged once a minute without what it holds', async () => {
@@ -87,7 +87,7 @@ describe('what does not say what it means', () => {
     const said = lax.log.lines.filter(({ level }) => level === 'warn');
     expect(said.map(({ message, fields }) => [message, fields])).toEqual(
       [doubtful[0], doubtful[2]].map((one) => [
-        'a request may not do what was meant; -strict-requests refuses such',
+        'part of a request was ignored; use -strict-requests to reject such requests',
         { path: '/v2/keys/doubt', why: one?.[4] },
       ]),
     );

@@ -66,7 +66,7 @@ describe('a request over a limit', () => {
       'nodes',
       { method: 'GET', path: '/v2/keys/many' },
       413,
-      'the listing has more than 10 nodes; ask for less',
+      'the listing has more than 10 nodes; request a smaller directory',
     ],
   ])(
     '-limit-%s is refused, and without the limit it is not',

@@ -100,7 +100,7 @@ describe('below /debug/pprof', () => {
 
       expect([answer.status, answer.body]).toEqual([
         400,
-        'seconds has to be a number from 1 to 300\n',
+        'seconds must be a number from 1 to 300\n',
       ]);
     },
   );

@@ -183,7 +183,7 @@ describe('the peer port', () => {
 
     const warnings = member.log.lines.filter((line) => line.message.includes('a real etcd'));
     expect(first.status).toBe(412);
-    expect(first.body).toContain('another peer protocol than etcd');
+    expect(first.body).toContain('does not support the peer protocol of etcd');
     expect(warnings).toHaveLength(1);
   });
 });

@@ -216,6 +216,6 @@ describe('the machine of the v3 API', () => {
   });
 
   it('stops at commands of a later version', () => {
-    expect(() => new Log().run(200, Buffer.alloc(0))).toThrow(/that this version lacks/);
+    expect(() => new Log().run(200, Buffer.alloc(0))).toThrow(/that this version does not support/);
   });
 });
