@@ -108,6 +108,21 @@ describe('a written database', () => {
   });
 });
 
+it('a database that was restored with --bump-revision is at the bumped revision', () => {
+  // etcd records the new revision with an empty value.
+  const kv = { key: '', createRevision: 0, modRevision: 1003, version: 0, value: '', lease: 0n };
+  const marker = { sub: 0, deleted: false, kv };
+  const path = write({
+    revisions: () => [revision(3, 'x'), marker],
+    progress: { ...progress, compactRevision: 1003 },
+  });
+  using reader = new DatabaseReader(path);
+
+  expect([...reader.pairs('key')].at(-1)?.value).toHaveLength(0);
+  expect(summaryOf(reader).revision).toBe(1003);
+  expect(historyHashOf(reader).revision).toBe(1003);
+});
+
 describe('a damaged database', () => {
   const damage = (change: (bytes: Buffer) => Buffer): (() => unknown) => {
     const path = write({ revisions: () => [revision(2, 'x'), revision(3, 'y')] });
@@ -122,6 +137,8 @@ describe('a damaged database', () => {
     ['it is truncated', (bytes) => bytes.subarray(0, 20)],
     ['it is truncated', (bytes) => bare(bytes).subarray(0, -4096)],
     ['it has no valid header', () => Buffer.alloc(8192)],
+    // The header is checked before the whole file is hashed.
+    ['it has no valid header', () => Buffer.alloc(8192 + 32)],
     ['a page has the unexpected type 0', (bytes) => bare(bytes).fill(0, bytes.length - 4128)],
   ])('is refused, since %s', (why, change) => {
     expect(damage(change)).toThrow(why);

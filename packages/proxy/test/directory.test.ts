@@ -88,7 +88,13 @@ describe('the file proxy/cluster', () => {
 
     expect(act).toThrow(ProxyError);
     expect(act).toThrow(expect.objectContaining({ code: 'E_PROXY_DATA' }));
-    expect(act).toThrow('Delete it');
+    expect(act).toThrow('Delete the file');
+  });
+
+  it('that is too large is refused', () => {
+    const dataDir = remember('{"PeerURLs":["http://a:1"]}'.padEnd(2 ** 20 + 1));
+
+    expect(() => directoryOf({ dataDir })).toThrow(/cluster: larger than the limit of 1 MiB/);
   });
 
   it('that cannot be written at the start is an error, later only a line in the log', async () => {

@@ -1,5 +1,5 @@
 // import: which keys of a snapshot of etcd 0.4 reach the cluster, and with what time to live.
-import { writeFileSync } from 'node:fs';
+import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { fakeMember, newFolder, sendJson, written } from '../support/fakes.js';
@@ -111,6 +111,16 @@ describe('import', () => {
     expect(ran).toEqual({ code: 1, stdout: '' });
     expect(stderr).toContain(message);
     expect(keys).toEqual([]);
+  });
+
+  it('refuses a file above the limit', async () => {
+    const path = snapshot('');
+    truncateSync(path, 256 * 2 ** 20 + 1);
+
+    const { ran, stderr } = await imported(path);
+
+    expect(ran).toEqual({ code: 1, stdout: '' });
+    expect(stderr).toBe(`cannot read snapshot file ${path}: larger than the limit of 256 MiB\n`);
   });
 
   it('says what is missing before it asks any member', async () => {

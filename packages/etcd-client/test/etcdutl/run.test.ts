@@ -69,6 +69,28 @@ describe('etcdutl', () => {
     expect([code, started]).toEqual([0, [['etcd2', 'restore', '--data-dir=new', '--', 'x.db']]]);
   });
 
+  it('adds nothing to the error that a failed restore has printed', async () => {
+    let stderr = '';
+    const code = await runEtcdutl(['snapshot', 'restore', 'x.db'], {
+      stdout: () => undefined,
+      stderr: (text) => void (stderr += text),
+      runProgram: () => Promise.resolve(1),
+    });
+
+    expect([code, stderr]).toEqual([1, '']);
+  });
+
+  it.each([
+    [['snapshot', 'status'], folder, 'it is a directory'],
+    [['hashkv'], folder, 'it is a directory'],
+    [['snapshot', 'status'], '/dev/zero', 'it is not a regular file'],
+  ])('%j explains that it needs a file', async (words, path, why) => {
+    expect(await run(...words, path)).toMatchObject({
+      code: 1,
+      stderr: `Error: Cannot read ${path} as an etcd database: ${why}.\n`,
+    });
+  });
+
   it('says what cannot be done with a data folder', async () => {
     const [own, real, none] = ['own', 'real', 'none'].map((name) => join(folder, name));
     mkdirSync(join(own!, 'member/wal'), { recursive: true });

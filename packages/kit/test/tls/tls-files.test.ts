@@ -72,6 +72,11 @@ describe.runIf(opensslFound)('certificate files', () => {
       { caFiles: [join(folder, 'none')] },
       `open ${join(folder, 'none')}: no such file or directory`,
     ],
+    [
+      'too large',
+      { caFiles: [file('large', read(ca.cert).padEnd(16 * 2 ** 20 + 1))] },
+      `open ${join(folder, 'large')}: larger than the limit of 16 MiB`,
+    ],
     ['a folder', { caFiles: [folder] }, `open ${folder}: EISDIR`],
     [
       'empty',

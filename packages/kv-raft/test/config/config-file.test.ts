@@ -35,6 +35,24 @@ describe('a configuration file', () => {
     expect(() => load(text)).toThrow(why);
   });
 
+  it.each(['', '\n', '# name: one\n', '---\n', '---\n# name: one\n...\n'])(
+    '%j leaves all defaults',
+    (text) => {
+      expect(load(text)).toEqual({ path: 'c.yml', values: new Map(), warnings: [] });
+    },
+  );
+
+  it.each([
+    ['CR line ends among others', 'max-wals: 1\rname: one\n'],
+    ['a second document, which is ignored', 'name: one\n---\nname: two\n'],
+  ])('may have %s', (_what, text) => {
+    expect(valueOf(text, 'name')).toBe('one');
+  });
+
+  it('with invalid YAML is refused, with the position', () => {
+    expect(() => load('name: one\nlog-outputs: [a\n')).toThrow(/at line \d, column \d/);
+  });
+
   it('has certificates in their sections alone, so an https address lacks one that is elsewhere', () => {
     const file = load('cert-file: /c\nkey-file: /k\nlisten-client-urls: https://127.0.0.1:1');
 

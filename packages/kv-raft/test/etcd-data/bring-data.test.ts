@@ -70,6 +70,10 @@ describe('data that are brought', () => {
   it.each([
     ['as it is', (bytes: Buffer) => bytes],
     ['packed by gzip', (bytes: Buffer) => gzipSync(bytes)],
+    [
+      'packed with the space that bbolt reserves',
+      (bytes: Buffer) => gzipSync(Buffer.concat([bytes, Buffer.alloc(16 * 2 ** 20)])),
+    ],
   ])('are a snapshot, %s', async (_how, pack) => {
     const path = join(temporaryFolder(), 'backup');
     writeFileSync(path, pack(snapshot()));
@@ -96,6 +100,9 @@ describe('what cannot be brought', () => {
     const { code, message } = error as { code: string; message: string };
     return `${code} ${message.replaceAll(path, 'PATH')}`;
   };
+  const tarHeader = Buffer.concat([Buffer.alloc(257), Buffer.from('ustar\0')]);
+  const zeros = (mebibytes: number): Buffer =>
+    Buffer.concat(Array<Buffer>(mebibytes).fill(gzipSync(Buffer.alloc(2 ** 20))));
   const fileOf = (bytes: Buffer | string): string => {
     const path = join(temporaryFolder(), 'file');
     writeFileSync(path, bytes);
@@ -131,13 +138,34 @@ describe('what cannot be brought', () => {
       'E_ETCD_DAMAGED PATH cannot be decompressed: unexpected end of file',
     ],
     [
+      'a gzip file of zeros, which is not read to its damaged end',
+      () => fileOf(zeros(8).subarray(0, -20)),
+      'E_ETCD_MISSING PATH is not an etcd snapshot',
+    ],
+    [
+      'a compressed archive, which is not read to its damaged end',
+      () => fileOf(Buffer.concat([gzipSync(tarHeader), zeros(8).subarray(0, -20)])),
+      'E_ETCD_MISSING PATH is a tar archive: extract it first',
+    ],
+    [
+      'a gzip file that continues far past its snapshot',
+      () => fileOf(Buffer.concat([gzipSync(snapshot()), zeros(70).subarray(0, -20)])),
+      'E_ETCD_DAMAGED PATH decompresses to more than the limit of 66 MiB for a snapshot whose ' +
+        'header declares 1 MiB or less',
+    ],
+    [
+      'a device',
+      () => '/dev/zero',
+      'E_ETCD_MISSING PATH is not a regular file or a directory: save the snapshot to a file first',
+    ],
+    [
       'a snapshot with a changed byte',
       () => fileOf(Buffer.concat([snapshot(), Buffer.alloc(32)])),
       'E_ETCD_DAMAGED Cannot read PATH as an etcd database: its SHA-256 checksum does not match.',
     ],
     [
       'an archive',
-      () => fileOf(gzipSync(Buffer.concat([Buffer.alloc(257), Buffer.from('ustar\0')]))),
+      () => fileOf(gzipSync(tarHeader)),
       'E_ETCD_MISSING PATH is a tar archive: extract it first',
     ],
     [

@@ -1,6 +1,9 @@
 // The data folders of etcd 3.5 and later that newer-etcd.slow.test.ts has recorded.
+import { readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { silentLogger, systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
+import { segmentName } from '../../src/disk/segment.js';
 import { readInitialData } from '../../src/etcd-data/initial-data.js';
 import { guarded, layRecorded, recordedOf, recordedReleases } from '../support/etcd3-data.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
@@ -17,3 +20,30 @@ it.each(recordedReleases)(
     expect(recordedOf(v3!)).toEqual({ ...served, ...guarded });
   },
 );
+
+/** As etcd 3.8 leaves it in time: no .snap file, and the start of the log is purged. */
+function withoutSnapFiles(clusterVersion: string): string {
+  const dataDir = temporaryFolder();
+  layRecorded('3.6', dataDir);
+  const [snap, wal] = [join(dataDir, 'member/snap'), join(dataDir, 'member/wal')];
+  const database = readFileSync(join(snap, 'db'), 'latin1');
+  writeFileSync(join(snap, 'db'), database.replaceAll('3.6.0', clusterVersion), 'latin1');
+  for (const name of readdirSync(snap)) if (name.endsWith('.snap')) rmSync(join(snap, name));
+  renameSync(join(wal, segmentName(0, 0)), join(wal, segmentName(7, 90_000)));
+  return dataDir;
+}
+
+it.each([
+  ['3.8.0', 'E_ETCD_VERSION', /was written by etcd 3\.8, which is too new/],
+  ['4.0.0', 'E_ETCD_VERSION', /was written by etcd 4\.0, which is too new/],
+  // A cluster keeps its version until its last member is upgraded.
+  ['3.7.0', 'E_ETCD_DAMAGED', /a log file is missing .* already upgraded to etcd 3\.8/],
+  ['3.6.0', 'E_ETCD_DAMAGED', /a log file is missing .* or a backup$/],
+])('a data directory of cluster version %s without .snap files is %s', async (version, code, text) => {
+  const tools = { skipsHash: false, clock: systemClock, logger: silentLogger };
+
+  await expect(readInitialData(withoutSnapFiles(version), tools)).rejects.toMatchObject({
+    code,
+    message: expect.stringMatching(text) as string,
+  });
+});

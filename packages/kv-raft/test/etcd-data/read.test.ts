@@ -1,5 +1,5 @@
 // What is read from the files of a real etcd: the forms of 2.3 and 3.4, its rules, and damage.
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseFile, rangeRequest } from '@corral/etcd3';
 import { RecordingLog } from '@corral/kit/testing';
@@ -349,6 +349,18 @@ describe('damage', () => {
     expect(isEtcdData({ dataDir })).toBe(true);
   });
 
+  it('is a log file that is far larger than any that etcd writes', async () => {
+    const dataDir = temporaryFolder();
+    log().write(dataDir);
+    const path = join(dataDir, 'member', 'wal', segmentName(0, 0));
+    truncateSync(path, 2 ** 30 + 1);
+
+    await expect(readEtcdData({ dataDir }, new RecordingLog())).rejects.toMatchObject({
+      code: 'E_ETCD_DAMAGED',
+      message: expect.stringContaining(`${path} is larger than the limit of 1 GiB`) as string,
+    });
+  });
+
   it('is told from files that cannot be read', async () => {
     const dataDir = temporaryFolder();
     log().write(dataDir);
@@ -373,7 +385,7 @@ describe('damage', () => {
 
     await expect(read(writer)).rejects.toThrow('ends at entry 3, but entry 9 was committed');
     await expect(read(holed)).rejects.toThrow('a log file is missing in');
-    await expect(read(late)).rejects.toThrow('behind entry 0');
+    await expect(read(late)).rejects.toThrow('after entry 0');
   });
 });
 
@@ -383,7 +395,7 @@ describe('an unknown version', () => {
   it.each([
     ['by its name', [{ data: named }], 'was written by etcd 3.8'],
     ['by its requests', [{ data: message({ 1303: message({ 1: 'x' }) }) }], 'a newer version of etcd (1303)'],
-    ['by its entries', [{ type: 2, data: Buffer.alloc(0) }], 'unknown kind 2'],
+    ['by its entries', [{ type: 2, data: Buffer.alloc(0) }], 'unknown type 2'],
   ])('is said, %s', async (_how, entries, text) => {
     const writer = log();
     writer.entries(entries);

@@ -7,6 +7,7 @@ import { spawnEtcd2 } from '../support/etcd2.js';
 import type { Etcd2 } from '../support/etcd2.js';
 import { exchange, get } from '../support/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
+import { temporaryFolder } from '../support/temporary-folder.js';
 import { V3Client } from '../support/v3-client.js';
 
 const program = join(import.meta.dirname, '../../bin/etcd.js');
@@ -96,9 +97,24 @@ describe('etcd with a configuration file', () => {
 });
 
 describe('etcd that does not start', () => {
+  const text = '# A comment\nname: one\nbcrypt-cost: 99\n';
+  it.each([
+    ['UTF-16LE', Buffer.from(`\uFEFF${text}`, 'utf16le')],
+    ['UTF-16BE', Buffer.from(`\uFEFF${text}`, 'utf16le').swap16()],
+    ['CR line ends', Buffer.from(text.replaceAll('\n', '\r'))],
+  ])('has read the last setting of a configuration file with %s', async (_how, bytes) => {
+    const file = join(temporaryFolder(), 'etcd.yml');
+    writeFileSync(file, bytes);
+    await using failed = etcd('--config-file', file);
+
+    expect(await failed.ended()).toBe(1);
+    expect(failed.stderr()).toContain('-bcrypt-cost=99 is invalid');
+  });
+
   it.each([
     [['gateway', 'start'], 2, 'etcd gateway is not supported: give clients the URLs of all members'],
     [['--config-file=/none'], 1, 'cannot read the configuration file /none: ENOENT'],
+    [['--config-file=/dev/zero'], 1, 'file /dev/zero: larger than the limit of 1 MiB'],
     [['--log-outputs=/none/log'], 1, 'cannot open the log file in -log-outputs: ENOENT'],
     [['--client-crl-file=/c'], 1, '-client-crl-file=/c is not supported: '],
   ])('for %j says why', async (words, code, message) => {

@@ -262,6 +262,10 @@ describe('a start or a restore', () => {
       expect(end).toMatchObject({ canceled: true });
       expect(end!.compactRevision).toBeGreaterThan(1_000_000_000);
       expect((await client.call('range', { key: 'a' })).kvs).toMatchObject([{ value: '3' }]);
+      const saved = join(directory.path, 'bumped.db');
+      await snapshot('save', saved, '--endpoints', member.clientUrls[0]!);
+      const status = await snapshot('status', saved, '--write-out=json');
+      expect(JSON.parse(status.stdout)).toMatchObject({ revision: end!.compactRevision });
       await member.stop({ graceMs: 0 });
     }
   });

@@ -65,6 +65,9 @@ describe('the JSON gateway', () => {
     expect(await put(member.url, 2_200_000)).toMatch(
       /^429 .*grpc: received message larger than max \(2200008 vs\. 2097152\)/,
     );
+    expect(await put(member.url, 6_000_000)).toMatch(
+      /^429 .*larger than max \(8000025 bytes of JSON vs\. 2097152\)/,
+    );
   });
 
   it('streams to who has sent one request, or none, and refuses what is none', async () => {

@@ -1,0 +1,26 @@
+// Request bodies above their limit.
+import type { IncomingMessage } from 'node:http';
+import { PassThrough } from 'node:stream';
+import { expect, it } from 'vitest';
+import { readBody } from '../src/body.js';
+
+function bodyOf(chunks: readonly Buffer[], isEnded: boolean): Promise<Buffer | undefined> {
+  const request = Object.assign(new PassThrough(), { complete: isEnded });
+  const body = readBody(request as unknown as IncomingMessage, 4);
+  for (const chunk of chunks) request.write(chunk);
+  if (isEnded) request.end();
+  return body;
+}
+
+it('a body is collected up to its limit', async () => {
+  const [ab, cd, e] = [Buffer.from('ab'), Buffer.from('cd'), Buffer.from('e')];
+
+  expect(await bodyOf([ab, cd], true)).toEqual(Buffer.from('abcd'));
+  expect(await bodyOf([ab, cd, e], true)).toBeUndefined();
+});
+
+it('a body that never ends is refused', async () => {
+  const chunks = Array<Buffer>(65).fill(Buffer.alloc(2 ** 20));
+
+  expect(await bodyOf(chunks, false)).toBeUndefined();
+});
