@@ -1,10 +1,11 @@
 // The etcd process: a server with the flags of etcd 3.6.
-import { readFile } from 'node:fs/promises';
-import { errorMessage } from '@corral/kit';
+import { decodeText, errorMessage, readLimited } from '@corral/kit';
 import { configFileOf } from '@corral/server-kit';
 import type { ConfigFile } from '@corral/server-kit';
 import { etcd } from './config/flags.js';
 import { runServer } from './server-main.js';
+
+const configBytesMax = 1024 * 1024;
 
 const notHere: ReadonlyMap<string | undefined, string> = new Map([
   ['gateway', 'give clients the URLs of all members, or put a TCP load balancer in front of the members'],
@@ -24,7 +25,7 @@ async function main(): Promise<void> {
 
 async function load(path: string): Promise<ConfigFile> {
   try {
-    const text = await readFile(path, 'utf8');
+    const text = decodeText(await readLimited(path, configBytesMax));
     const { parseConfigText, readConfigFile } = await import('./config/config-file.js');
     return readConfigFile(etcd, path, parseConfigText(text));
   } catch (error) {

@@ -2,7 +2,7 @@
 // side. As in etcd, each value has to be of the right type: a text in quotes where it looks like a number.
 // (etcd 3.6, etcd.conf.yml.sample, embed/config.go)
 import { nearestName } from '@corral/kit';
-import { parse } from 'yaml';
+import { parseDocument } from 'yaml';
 import { Refused } from '@corral/server-kit';
 import type { ConfigFile, Given, Flag, Program } from '@corral/server-kit';
 
@@ -34,9 +34,12 @@ const otherNames = new Map([
 /** A list in the file, and text with commas on the command line. */
 const lists = /^(cipher-suites|log-outputs|.*-cert-allowed-(hostname|cn))$/;
 
-/** YAML 1.1 without times, as etcd's parser reads it: `yes` is true, and the last of two equal keys counts. */
+/**
+ * YAML 1.1 without times, as etcd's parser reads it: `yes` is true, the last of two equal keys counts, a CR ends a
+ * line, and only the first document is read.
+ */
 export function parseConfigText(text: string): unknown {
-  return parse(text, {
+  const document = parseDocument(text.replace(/\r\n?/g, '\n'), {
     schema: 'yaml-1.1',
     uniqueKeys: false,
     customTags: (tags) =>
@@ -44,11 +47,14 @@ export function parseConfigText(text: string): unknown {
         (tag) => typeof tag === 'string' || !(tag.format === 'TIME' || /timestamp$/.test(tag.tag)),
       ),
   });
+  const error = document.errors.find(({ code }) => code !== 'MULTIPLE_DOCS');
+  if (error !== undefined) throw error;
+  return document.toJS();
 }
 
-/** `content` is what the YAML of the file says. Throws Refused. */
+/** `content` is what the YAML of the file says; null if it is empty or has only comments. Throws Refused. */
 export function readConfigFile(program: Program, path: string, content: unknown): ConfigFile {
-  if (typeof content !== 'object' || content === null || Array.isArray(content)) {
+  if (typeof content !== 'object' || Array.isArray(content)) {
     throw new Refused(1, `${path} is not a YAML mapping: write one NAME: VALUE per line`);
   }
   const values = new Map<string, Given>();
