@@ -144,7 +144,7 @@ export {
 export { DatabaseError } from './database/layout.js';
 export { DatabaseFile } from './database/write.js';
 export type { DatabaseContent } from './database/write.js';
-export { DatabaseReader } from './database/read.js';
+export { DatabaseReader, declaredDatabaseSize } from './database/read.js';
 export { RevisionError, historyHashOf, summaryOf } from './database/figures.js';
 export type { HistoryHash, Summary } from './database/figures.js';
 export type { DatabaseReaderOptions } from './database/read.js';

@@ -43,7 +43,8 @@ export async function runEtcdutl(given: readonly string[], io: Output): Promise<
     await run(name, rest, io);
     return 0;
   } catch (error) {
-    const why = errorMessage(error);
+    // An Exit has no message if the reason was already printed.
+    const why = error instanceof Exit ? error.message : errorMessage(error);
     if (why !== '') io.stderr(`Error: ${why}\n`);
     if (error instanceof UsageExit) {
       io.stderr(`${name === '' ? globalHelp(etcdutl) : helpText(name, etcdutl)}\n`);

@@ -104,6 +104,11 @@ export class Etcd3Caller {
     let answer = await send(rpc.gatewayPaths[0] ?? '');
     // etcd 3.4 has it under another name.
     if (name === 'hashKv' && isUnknownPath(answer)) answer = await send('/v3/maintenance/hash');
+    if (answer.status === 429) {
+      // The gateway knows only the size of the JSON, and its limit applies to the encoded message.
+      const size = (): string => String(rpc.request.encode(request).length);
+      answer = { ...answer, body: answer.body.replace(/\d+ bytes of JSON/, size) };
+    }
     if (answer.status !== 200) throw refusalOf(answer, idempotent);
     return { ...messageOf(rpc, answer, idempotent), endpoint: answer.endpoint };
   }

@@ -30,6 +30,13 @@ export type DatabaseReaderOptions = {
   readonly skipsHash?: boolean;
 };
 
+/** The size that a database declares in its first bytes; undefined if they are not the start of one. */
+export function declaredDatabaseSize(start: Buffer): number | undefined {
+  const meta = start.subarray(pageHeadSize);
+  if (meta.length < metaSize || meta.readUInt32LE(0) !== magic) return undefined;
+  return meta.readUInt32LE(8) * Number(meta.readBigUInt64LE(40));
+}
+
 export class DatabaseReader implements Disposable {
   readonly #path: string;
   readonly #descriptor: number;
@@ -42,12 +49,16 @@ export class DatabaseReader implements Disposable {
     this.#path = path;
     this.#descriptor = openSync(path, 'r');
     try {
-      this.#size = fstatSync(this.#descriptor).size;
-      if (!skipsHash) this.#checkHash();
+      const stats = fstatSync(this.#descriptor);
+      if (stats.isDirectory()) throw this.#damaged('it is a directory');
+      if (!stats.isFile()) throw this.#damaged('it is not a regular file');
+      this.#size = stats.size;
       const first = this.#read(0, pageHeadSize + metaSize);
       this.#pageSize = first.readUInt32LE(pageHeadSize + 8);
       this.#meta = this.#newestMeta();
       if (this.size > this.#size) throw this.#damaged('it is truncated');
+      // Last, because it reads the whole file.
+      if (!skipsHash) this.#checkHash();
     } catch (error) {
       closeSync(this.#descriptor);
       throw error;
@@ -84,10 +95,12 @@ export class DatabaseReader implements Disposable {
 
   /** "3.5.0"; undefined where nobody wrote it there, as in snapshots of Corral. */
   clusterVersion(): string | undefined {
-    for (const { key, value } of this.pairs('cluster')) {
-      if (key.toString() === 'clusterVersion') return value.toString();
-    }
-    return undefined;
+    return this.#text('cluster', 'clusterVersion');
+  }
+
+  /** The etcd version whose schema the buckets follow; undefined before 3.6. */
+  storageVersion(): string | undefined {
+    return this.#text('meta', 'storageVersion');
   }
 
   /** Bytes of the pages in use, without the SHA-256 behind them. */
@@ -113,6 +126,13 @@ export class DatabaseReader implements Disposable {
 
   [Symbol.dispose](): void {
     closeSync(this.#descriptor);
+  }
+
+  #text(bucket: string, name: string): string | undefined {
+    for (const { key, value } of this.pairs(bucket)) {
+      if (key.toString() === name) return value.toString();
+    }
+    return undefined;
   }
 
   /** The leaves below a page. Damaged pages may lead in a circle. */

@@ -9,7 +9,10 @@ import { id, int } from '../wire/field.js';
 import type { Pair } from './layout.js';
 import { DatabaseError } from './layout.js';
 
-/** A key as one revision left it. A deletion has only key and mod revision. */
+/**
+ * A key as one revision left it. A deletion has only key and mod revision. The empty key is the marker with which
+ * `snapshot restore --bump-revision` advances the revision; it has only a mod revision.
+ */
 export type StoredRevision = {
   /** Which change of its revision it is, from 0 on. */
   readonly sub: number;
@@ -39,6 +42,7 @@ export function revisionPair({ sub, deleted, kv }: StoredRevision): Pair {
   const key = Buffer.allocUnsafe(deleted ? 18 : 17);
   writeRevision(key, kv.modRevision, sub);
   if (deleted) key[17] = tombstone;
+  if (kv.key === '' && !deleted) return { key, value: Buffer.alloc(0) };
   return { key, value: keyValue.encode(deleted ? { key: kv.key } : kv) };
 }
 
@@ -47,8 +51,9 @@ export function revisionOf({ key, value }: Pair): StoredRevision {
   const deleted = key[17] === tombstone;
   const kv = keyValue.decode(value);
   const sub = Number(key.readBigUInt64BE(9));
-  // The value of a deletion is the key alone.
-  return { sub, deleted, kv: deleted ? { ...kv, modRevision: mainOf(key) } : kv };
+  // The value of a deletion is the key alone, and that of a marker is empty.
+  const lacksRevision = deleted || value.length === 0;
+  return { sub, deleted, kv: lacksRevision ? { ...kv, modRevision: mainOf(key) } : kv };
 }
 
 export function leasePair(lease: StoredLease): Pair {

@@ -83,7 +83,7 @@ export function makeGateway(
       }
       const message = readJson(rpc.request, await bodyOf(request, bytesMax));
       const bytes = rpc.request.encode(message);
-      if (bytes.length > bytesMax) throw tooLarge(bytes.length, bytesMax);
+      if (bytes.length > bytesMax) throw tooLarge(String(bytes.length), bytesMax);
       const caller = callerOf(request);
       const answering = admission.call(name, unary, message, bytes, caller);
       onGone(request, response, () => {
@@ -131,14 +131,18 @@ async function bodyOf(request: IncomingMessage, bytesMax: number): Promise<Buffe
   let bytes = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > bytesMax * textFactor) throw tooLarge(bytes, bytesMax);
+    if (bytes > bytesMax * textFactor) {
+      const size = request.headers['content-length'] ?? `at least ${bytes}`;
+      throw tooLarge(`${size} bytes of JSON`, bytesMax);
+    }
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
 }
 
-function tooLarge(bytes: number, bytesMax: number): GrpcError {
-  const message = `grpc: received message larger than max (${bytes} vs. ${bytesMax})`;
+/** The size of a message that is not read to its end is unknown, so that of its JSON is stated. */
+function tooLarge(size: string, bytesMax: number): GrpcError {
+  const message = `grpc: received message larger than max (${size} vs. ${bytesMax})`;
   return new GrpcError(grpcStatus.resourceExhausted, message);
 }
 
@@ -192,7 +196,7 @@ function serveStream(
     attempt(() => {
       const whole = messages.push(chunk);
       heldBytes = whole.length > 0 ? 0 : heldBytes + chunk.length;
-      if (heldBytes > bytesMax * textFactor) throw tooLarge(heldBytes, bytesMax);
+      if (heldBytes > bytesMax * textFactor) throw tooLarge(`at least ${heldBytes} bytes of JSON`, bytesMax);
       for (const message of whole) stream.take(message);
     });
   });

@@ -41,11 +41,10 @@ function* contentOf({
   const revisions: StoredRevision[] = [];
   let last: StoredRevision | undefined;
   for (const kv of yield* store.versionsInParts()) {
-    // The store alone has an empty key. (MvccStore.leaveOutRevisions)
-    if (kv.key === '') continue;
     // Each change has its place in its revision.
     const sub = last?.kv.modRevision === kv.modRevision ? last.sub + 1 : 0;
-    last = { sub, deleted: kv.version === 0, kv };
+    // The empty key marks a bumped revision, which etcd does not store as a deletion. (MvccStore.leaveOutRevisions)
+    last = { sub, deleted: kv.version === 0 && kv.key !== '', kv };
     if (revisions.push(last) % partRevisions === 0) yield;
   }
   return { revisions: () => revisions, leases, compactRevision, auth: users };
