@@ -16,7 +16,8 @@ import {
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
-import { errorMessage, systemErrorCode } from '@corral/kit';
+import { declaredDatabaseSize } from '@corral/etcd3';
+import { describeLimit, errorMessage, systemErrorCode } from '@corral/kit';
 import { EtcdDataError } from './errors.js';
 import { snapshotName } from './initial-data.js';
 
@@ -31,6 +32,9 @@ const archives = [
 const gzip = '1f8b';
 /** A database has several pages. */
 const pageBytes = 4096;
+/** Enough to recognize an archive or a database. */
+const startBytes = 512;
+const mebibyte = 1024 * 1024;
 
 /** Gives what `readInitialData` takes. `work` is an empty folder, for as long as that reads. Rejects with EtcdDataError. */
 export async function findData(path: string, work: string): Promise<string> {
@@ -49,30 +53,82 @@ export async function findData(path: string, work: string): Promise<string> {
 }
 
 async function findSnapshot(path: string, work: string): Promise<string> {
-  let snapshot = path;
-  if (beginOf(path).startsWith(gzip)) {
-    snapshot = join(work, snapshotName);
-    const target = createWriteStream(snapshot, { mode: 0o600 });
-    await pipeline(createReadStream(path), createGunzip(), target).catch((error: unknown) => {
-      throw damaged(`${path} cannot be decompressed: ${errorMessage(error)}`, path);
-    });
+  if (!statSync(path).isFile()) {
+    const text = `${path} is not a regular file or a directory: save the snapshot to a file first`;
+    throw noData(text, path);
   }
-  const begin = beginOf(snapshot);
-  if (begin === '') throw damaged(`${path} is empty`, path);
-  const archive = archives.find(({ at, bytes }) => begin.startsWith(bytes, at * 2));
-  if (archive !== undefined) {
-    throw noData(`${path} is a ${archive.name} archive: extract it first`, path);
-  }
-  if (statSync(snapshot).size < pageBytes) throw noData(`${path} is not an etcd snapshot`, path);
+  const start = startOf(path);
+  const isCompressed = start.toString('hex').startsWith(gzip);
+  const snapshot = isCompressed ? join(work, snapshotName) : path;
+  if (isCompressed) await decompress(path, snapshot);
+  else refuseEmptyOrArchive(path, start);
+  if (statSync(snapshot).size < pageBytes) throw notSnapshot(path);
   return snapshot;
 }
 
-/** In hexadecimal digits. */
-function beginOf(path: string): string {
-  const begin = Buffer.alloc(512);
+async function decompress(path: string, to: string): Promise<void> {
+  await pipeline(
+    createReadStream(path),
+    createGunzip(),
+    (chunks: AsyncIterable<Buffer>) => checkedSnapshot(path, chunks),
+    createWriteStream(to, { mode: 0o600 }),
+  ).catch((error: unknown) => {
+    if (error instanceof EtcdDataError) throw error;
+    throw damaged(`${path} cannot be decompressed: ${errorMessage(error)}`, path);
+  });
+}
+
+/** Stops as soon as the stream cannot be a snapshot: a small gzip file can fill a disk. */
+async function* checkedSnapshot(path: string, chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let start = Buffer.alloc(0);
+  let declaredMebibytes: number | undefined;
+  let size = 0;
+  for await (const chunk of chunks) {
+    size += chunk.length;
+    if (declaredMebibytes === undefined) {
+      start = Buffer.concat([start, chunk]);
+      if (size >= startBytes) declaredMebibytes = mebibytesOf(path, start);
+    } else {
+      refuseOverlong(path, size, declaredMebibytes);
+    }
+    yield chunk;
+  }
+  if (declaredMebibytes === undefined) refuseEmptyOrArchive(path, start);
+}
+
+/** The size that a snapshot declares, rounded up. Throws for anything else. */
+function mebibytesOf(path: string, start: Buffer): number {
+  refuseEmptyOrArchive(path, start);
+  const declared = declaredDatabaseSize(start);
+  if (declared === undefined) throw notSnapshot(path);
+  return Math.ceil(declared / mebibyte);
+}
+
+/** A database file is longer than its pages in use: bbolt grows it in advance, and the header may be a commit old. */
+function refuseOverlong(path: string, size: number, declaredMebibytes: number): void {
+  const limit = (2 * declaredMebibytes + 64) * mebibyte;
+  if (size <= limit) return;
+  throw damaged(
+    `${path} decompresses to more than the limit of ${describeLimit(limit)} for a snapshot whose ` +
+      `header declares ${declaredMebibytes} MiB or less`,
+    path,
+  );
+}
+
+function refuseEmptyOrArchive(path: string, start: Buffer): void {
+  if (start.length === 0) throw damaged(`${path} is empty`, path);
+  const digits = start.toString('hex', 0, startBytes);
+  const archive = archives.find(({ at, bytes }) => digits.startsWith(bytes, at * 2));
+  if (archive === undefined) return;
+  const article = archive.name === 'xz' ? 'an' : 'a';
+  throw noData(`${path} is ${article} ${archive.name} archive: extract it first`, path);
+}
+
+function startOf(path: string): Buffer {
+  const start = Buffer.alloc(startBytes);
   const file = openSync(path, 'r');
   try {
-    return begin.subarray(0, readSync(file, begin, 0, begin.length, 0)).toString('hex');
+    return start.subarray(0, readSync(file, start, 0, start.length, 0));
   } finally {
     closeSync(file);
   }
@@ -112,6 +168,10 @@ function checkMember(path: string, member: string): string {
 
 function noData(message: string, path: string, found: readonly string[] = []): EtcdDataError {
   return new EtcdDataError('E_ETCD_MISSING', message, { details: { path, found } });
+}
+
+function notSnapshot(path: string): EtcdDataError {
+  return noData(`${path} is not an etcd snapshot`, path);
 }
 
 function damaged(message: string, path: string): EtcdDataError {
