@@ -101,7 +101,9 @@ async function segmentsFrom(folder: string, after: number): Promise<readonly Seg
   );
   if (from >= 0 && hole < 0) return segments;
   const where = from < 0 ? `after entry ${after}` : `before ${segments[hole]?.name ?? ''}`;
-  throw new EtcdDataError('E_ETCD_DAMAGED', `a log file is missing in ${folder} ${where}${advice}`);
+  throw new EtcdDataError('E_ETCD_DAMAGED', `a log file is missing in ${folder} ${where}${advice}`, {
+    details: { isStartMissing: from < 0 },
+  });
 }
 
 function readSegment(bytes: Buffer, path: string, state: State, isLast: boolean): EtcdLog['torn'] {

@@ -165,8 +165,13 @@ async function readFiles(
   readV3: ReadV3 | undefined,
 ): Promise<EtcdData> {
   const { wal, snap } = memberFolders(folders);
+  // First, because the other files of a newer etcd may look damaged: 3.8 writes no .snap files.
+  const stored = versionsIn(join(snap, 'db'));
+  for (const one of stored) refuseNewer(folders, one);
   const snapshot = await newestEtcdSnapshot(snap, logger);
-  const log = await readEtcdLog(wal, snapshot?.index ?? 0);
+  const log = await readEtcdLog(wal, snapshot?.index ?? 0).catch((error: unknown) => {
+    throw stored.includes(`${newest.major}.${newest.minor}`) ? withUpgradeHint(error) : error;
+  });
   if (log.torn !== undefined) {
     logger.warn('skipped a record that was truncated by a crash; it was never acknowledged', log.torn);
   }
@@ -223,6 +228,25 @@ export function hasV3Keys(path: string): boolean {
   } catch {
     return false;
   }
+}
+
+/** The storage and cluster versions in a database, such as "3.6". Empty if it cannot be read, which is reported later. */
+function versionsIn(path: string): readonly string[] {
+  try {
+    using database = new DatabaseReader(path, { skipsHash: true });
+    return [database.storageVersion(), database.clusterVersion()].flatMap((one) => releaseOf(one) ?? []);
+  } catch {
+    return [];
+  }
+}
+
+/** An upgraded member stores the old version until all members of its cluster are upgraded. */
+function withUpgradeHint(error: unknown): unknown {
+  if (!(error instanceof EtcdDataError) || error.details['isStartMissing'] !== true) return error;
+  const hint =
+    'If this member was already upgraded to etcd 3.8, which writes no .snap files, its data is not ' +
+    'damaged but too new for Corral';
+  return new EtcdDataError(error.code, `${error.message}. ${hint}`, { details: error.details });
 }
 
 function refuseNewer({ dataDir }: EtcdFolders, version: string | undefined): void {
