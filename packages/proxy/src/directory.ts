@@ -6,15 +6,16 @@ import {
   fsyncSync,
   mkdirSync,
   openSync,
-  readFileSync,
   renameSync,
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { CodedError, decodeText, errorMessage } from '@corral/kit';
+import { CodedError, decodeText, errorMessage, readLimitedSync } from '@corral/kit';
 import type { Clock, Dialling, Logger, Timer } from '@corral/kit';
 import { Connections, fetchCluster, isUnknownPath, whyWithoutV2 } from '@corral/etcd-client';
 import type { Endpoints } from './endpoints.js';
+
+const fileBytesMax = 1024 * 1024;
 
 export class ProxyError extends CodedError<'E_PROXY_DATA' | 'E_PROXY_LISTEN'> {}
 
@@ -161,7 +162,7 @@ export class Directory {
     if (!existsSync(this.#file)) return undefined;
     try {
       // etcd's own reader ignores the case of names, too.
-      const parsed: unknown = JSON.parse(decodeText(readFileSync(this.#file)));
+      const parsed: unknown = JSON.parse(decodeText(readLimitedSync(this.#file, fileBytesMax)));
       const fields = Object.entries((parsed ?? {}) as Readonly<Record<string, unknown>>);
       const urls = fields.find(([name]) => name.toLowerCase() === 'peerurls')?.[1];
       if (!Array.isArray(urls)) throw new Error('it has no PeerURLs');

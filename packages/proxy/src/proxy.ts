@@ -19,6 +19,7 @@ import {
   unbracketed,
 } from '@corral/kit';
 import type { Clock, Dialling, Logger, Prng, TlsFiles } from '@corral/kit';
+import { readBody } from '@corral/server-kit';
 import { NodeClient, PlainClient } from './client.js';
 import type { Client, PlainService } from './client.js';
 import { Directory, ProxyError } from './directory.js';
@@ -177,9 +178,9 @@ class Requests {
     if (this.#answerLocally(request, response)) return;
     const client = new NodeClient(response);
     void this.#serve(client, async () => {
-      const body = await readBody(request);
+      const body = await readBody(request, bodyBytesMax).catch(() => 'broken' as const);
       if (body === 'broken') return;
-      if (body === 'too-large') {
+      if (body === undefined) {
         refuse(client, 413, `proxy: the body is larger than ${bodyBytesMax} bytes`);
         return;
       }
@@ -241,20 +242,6 @@ class Requests {
     const deadline = clock.now() + drainMs;
     while (this.#pending > 0 && clock.now() < deadline) await clock.sleep(10);
   }
-}
-
-function readBody(request: IncomingMessage): Promise<Buffer | 'too-large' | 'broken'> {
-  return new Promise((resolve) => {
-    const chunks: Buffer[] = [];
-    let bytes = 0;
-    request.on('data', (chunk: Buffer) => {
-      bytes += chunk.length;
-      if (bytes <= bodyBytesMax) chunks.push(chunk);
-    });
-    request.on('end', () => resolve(bytes > bodyBytesMax ? 'too-large' : Buffer.concat(chunks)));
-    request.on('close', () => resolve('broken'));
-    request.on('error', () => resolve('broken'));
-  });
 }
 
 function sendText(response: ServerResponse, status: number, text: string): void {

@@ -1,4 +1,5 @@
 // The names that other packages may use. The discovery and DNS clients have entries of their own, to load on use.
+export { readBody } from './body.js';
 export { BootstrapError } from './bootstrap-error.js';
 export { Refused, configFileOf, saidOf, verifying } from './collect.js';
 export type { Collected, ConfigFile, Environment, Given } from './collect.js';

@@ -1,5 +1,8 @@
 // The ways in and out of both etcdctls. Text is raw text, in which bytes that are no UTF-8 are kept.
 
+/** For a value, a line or a transaction on standard input. etcd accepts requests of 1.5 MiB by default. */
+export const inputBytesMax = 32 * 1024 * 1024;
+
 export type Io = {
   readonly stdout: (text: string | Uint8Array) => void;
   readonly stderr: (text: string) => void;

@@ -1,7 +1,8 @@
 // Standard input, a pipe or a terminal: one reader for all that a command asks for, so that nothing is lost which was
 // typed ahead. A terminal lets people correct what they type.
 import { spawnSync } from 'node:child_process';
-import { rawText } from '@corral/kit';
+import { describeLimit, rawText } from '@corral/kit';
+import { inputBytesMax } from './io.js';
 import { endBy } from './own-process.js';
 
 export class StandardInput {
@@ -13,8 +14,11 @@ export class StandardInput {
   /** All that is left; from a terminal up to Ctrl-D. */
   async whole(): Promise<string> {
     const chunks: Buffer[] = [Buffer.from(this.#rest, 'latin1')];
+    let size = this.#rest.length;
     this.#rest = '';
     for (let next = await this.#next(); next !== undefined; next = await this.#next()) {
+      size += next.length;
+      if (size > inputBytesMax) throw tooLarge('standard input');
       chunks.push(next);
     }
     return rawText(Buffer.concat(chunks));
@@ -49,11 +53,16 @@ export class StandardInput {
   }
 
   async #hasLine(): Promise<boolean> {
-    while (!this.#rest.includes('\n')) {
+    // Only new input is searched, so that a long line takes linear time.
+    let end = this.#rest.indexOf('\n');
+    while (end < 0 && this.#rest.length <= inputBytesMax) {
       const next = await this.#next();
       if (next === undefined) return false;
+      const at = next.indexOf('\n');
+      if (at >= 0) end = this.#rest.length + at;
       this.#rest += next.toString('latin1');
     }
+    if (end < 0 || end > inputBytesMax) throw tooLarge('a line of standard input');
     return true;
   }
 
@@ -90,4 +99,8 @@ export class StandardInput {
     }
     this.#isHidden = isHidden;
   }
+}
+
+function tooLarge(what: string): Error {
+  return new Error(`${what} is larger than the limit of ${describeLimit(inputBytesMax)}`);
 }

@@ -2,8 +2,7 @@
 // directories only when named; a short time to live is made longer, so that what is imported lives
 // until its owner renews it; empty directories are left out. (etcd 2.3 documentation,
 // 04_to_2_snapshot_migration.md)
-import { readFile } from 'node:fs/promises';
-import { decodeText, errorMessage, systemClock } from '@corral/kit';
+import { TooLargeError, decodeText, errorMessage, readLimited, systemClock } from '@corral/kit';
 import { parseJson } from '../answers.js';
 import { readNumber } from './flags.js';
 import { EtcdctlExit } from './context.js';
@@ -21,6 +20,7 @@ type SavedKey = { readonly key: string; readonly value: string; readonly ttl: nu
 
 /** Seconds. */
 const ttlMin = 300;
+const snapshotBytesMax = 256 * 1024 * 1024;
 
 export async function runImport(context: CommandContext): Promise<number> {
   const { parsed, client, stdout, stderr } = context;
@@ -55,8 +55,9 @@ export async function runImport(context: CommandContext): Promise<number> {
 
 async function readSnapshot(path: string): Promise<SavedNode> {
   if (path === '') throw refused('no snapshot file provided (use --snap)');
-  const text = await readFile(path).then(decodeText, () => {
-    throw refused(`cannot read snapshot file ${path}`);
+  const text = await readLimited(path, snapshotBytesMax).then(decodeText, (error: unknown) => {
+    const why = error instanceof TooLargeError ? `: ${error.message}` : '';
+    throw refused(`cannot read snapshot file ${path}${why}`);
   });
   const root = parseJson(text)?.['Root'];
   if (typeof root !== 'object' || root === null) {

@@ -1,8 +1,10 @@
 // txn: reads conditions, then the requests of both branches, each ended by an empty line.
 import { rpcs } from '@corral/etcd3';
 import type { MessageOf, responseOp } from '@corral/etcd3';
+import { describeLimit } from '@corral/kit';
 import type { RequestOf, ResponseOf } from '../v3/caller.js';
 import { textOf } from '../command-line/bytes.js';
+import { inputBytesMax } from '../command-line/io.js';
 import { commandFlags } from './command-table.js';
 import { Exit, badArguments } from './exit.js';
 import type { Context } from './context.js';
@@ -22,16 +24,27 @@ import {
 type Compare = NonNullable<RequestOf<'txn'>['compare']>[number];
 type Operation = NonNullable<RequestOf<'txn'>['success']>[number];
 
+/** etcd accepts 128 operations by default. */
+const linesMax = 100_000;
+
 export async function runTxn(context: Context): Promise<void> {
   const { flags, words, io, print, caller, limits } = context;
   if (words.length > 0) throw badArguments('txn command does not accept argument');
   const lines = io.readLines()[Symbol.asyncIterator]();
+  let lineCount = 0;
+  let size = 0;
   const read = async <T>(title: string, parse: (line: string) => T): Promise<readonly T[]> => {
     if (flags.bool('interactive')) print(`${title}:\n`);
     const all: T[] = [];
     for (;;) {
       const next = await lines.next();
       if (next.done === true) throw new Exit('invalidInput', 'EOF');
+      lineCount += 1;
+      size += next.value.length;
+      if (lineCount > linesMax || size > inputBytesMax) {
+        const limit = `${linesMax} lines or ${describeLimit(inputBytesMax)}`;
+        throw invalid(`the transaction on standard input exceeds the limit of ${limit}`);
+      }
       const line = next.value.trim();
       if (line === '') return all;
       all.push(parse(line));

@@ -1,14 +1,17 @@
 // Certificates and keys as people have them: read whatever editor saved them, and what is wrong with
 // them said in words that help. Those of etcd 2's time are signed with SHA-1, which Node refuses.
 import { X509Certificate, createPrivateKey } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { DEFAULT_CIPHERS } from 'node:tls';
 import { errorMessage } from '../errors/errors.js';
+import { readLimitedSync } from '../files/limited.js';
 import { TextEncodingError, decodeText } from '../text/decode-text.js';
 
-/** The text of a PEM file; of another file something without PEM. Throws the system's error. */
+/** A system's bundle of CAs has a few hundred KiB. */
+const pemBytesMax = 16 * 1024 * 1024;
+
+/** The text of a PEM file; of another file something without PEM. Throws TooLargeError, or the system's error. */
 export function readPemFile(file: string): string {
-  const bytes = readFileSync(file);
+  const bytes = readLimitedSync(file, pemBytesMax);
   try {
     return decodeText(bytes);
   } catch (error) {

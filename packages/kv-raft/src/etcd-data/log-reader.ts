@@ -1,12 +1,13 @@
 // The write-ahead log of a real etcd, read and never changed. FORMAT.md tells its bytes. Whether a bad
 // record is a torn tail or damage is judged as etcd does it.
-import { readFile, readdir } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MessageType, int, partsOf, uid, uint } from '@corral/etcd3';
 import type { MessageOf } from '@corral/etcd3';
-import { extendCrc32c } from '@corral/kit';
+import { TooLargeError, extendCrc32c } from '@corral/kit';
 import { parseSegmentName } from '../disk/segment.js';
 import { EtcdDataError, reasonOf } from './errors.js';
+import { readMemberFile } from './member-file.js';
 
 export type EtcdEntry = {
   readonly index: number;
@@ -60,7 +61,7 @@ export async function readEtcdLog(folder: string, after: number): Promise<EtcdLo
   let torn: EtcdLog['torn'];
   for (const segment of segments) {
     const path = join(folder, segment.name);
-    torn = readSegment(await readFile(path), path, state, segment === segments.at(-1));
+    torn = readSegment(await readLogFile(path), path, state, segment === segments.at(-1));
   }
   const { metadata, hardState, entries } = state;
   if (metadata === undefined) {
@@ -104,6 +105,16 @@ async function segmentsFrom(folder: string, after: number): Promise<readonly Seg
   throw new EtcdDataError('E_ETCD_DAMAGED', `a log file is missing in ${folder} ${where}${advice}`, {
     details: { isStartMissing: from < 0 },
   });
+}
+
+async function readLogFile(path: string): Promise<Buffer> {
+  try {
+    return await readMemberFile(path);
+  } catch (error) {
+    if (!(error instanceof TooLargeError)) throw error;
+    const text = `${path} is ${error.message}${advice}`;
+    throw new EtcdDataError('E_ETCD_DAMAGED', text, { cause: error, details: { path } });
+  }
 }
 
 function readSegment(bytes: Buffer, path: string, state: State, isLast: boolean): EtcdLog['torn'] {

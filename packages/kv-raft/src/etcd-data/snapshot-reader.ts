@@ -1,5 +1,5 @@
 // The snapshots of a real etcd: the newest that is whole, and the v2 store in it as plain content.
-import { readFile, readdir } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MessageType, inner, partsOf, text, uint } from '@corral/etcd3';
 import { extendCrc32c } from '@corral/kit';
@@ -7,6 +7,7 @@ import type { Logger } from '@corral/kit';
 import type { Event, NodeView, PlainContent, PlainNode, StoreStats } from '@corral/store';
 import { parseSnapshotName } from '../disk/snapshots.js';
 import { reasonOf } from './errors.js';
+import { readMemberFile } from './member-file.js';
 
 export type EtcdSnapshot = {
   readonly index: number;
@@ -23,7 +24,7 @@ export async function newestEtcdSnapshot(
   for (const name of names.sort().reverse()) {
     const path = join(folder, name);
     try {
-      return readSnapshot(await readFile(path));
+      return readSnapshot(await readMemberFile(path));
     } catch (error) {
       const text = 'an etcd snapshot is damaged; trying the previous one';
       logger.warn(text, { path, error: reasonOf(error) });

@@ -1,13 +1,13 @@
 // /v2/auth: users, roles and the switch. (etcd 2.3 documentation, auth_api.md)
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Logger } from '@corral/kit';
+import { readBody } from '@corral/server-kit';
 import type { AuthChanges, Changed } from './auth-changes.js';
 import { roleBody } from '../../auth/auth-data.js';
 import type { Role, User } from '../../auth/auth-data.js';
 import type { Gate, RootGate } from '../../auth/gate.js';
 import type { Backend } from '../../member/backend.js';
 import { isEmpty, readRoleBody, readUserBody } from './auth-body.js';
-import { readBody } from './body.js';
 import { goJson } from './json.js';
 import { failureText, sendMessage, sendMethodNotAllowed, sendText } from './reply.js';
 import { senderOf } from './sender.js';

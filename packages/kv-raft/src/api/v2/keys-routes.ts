@@ -1,12 +1,12 @@
 // /v2/keys: a request becomes a command for the log, a read of the store, or a watch.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '@corral/kit';
+import { readBody } from '@corral/server-kit';
 import type { Command, Event } from '@corral/store';
 import type { Gate } from '../../auth/gate.js';
 import type { KeyAccess } from '../../auth/permissions.js';
 import { keysPrefix } from '../../member/backend.js';
 import type { Backend } from '../../member/backend.js';
-import { readBody } from './body.js';
 import type { Doubts, KeyRequest } from './doubts.js';
 import { parseForm } from './form.js';
 import type { LongAnswer, LongAnswers } from './long-answers.js';

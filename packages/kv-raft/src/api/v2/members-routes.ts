@@ -1,11 +1,10 @@
 // /v2/members: list, add, remove, update. (etcd 2.3 documentation, members_api.md)
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { errorMessage } from '@corral/kit';
-import { parseUrl } from '@corral/server-kit';
+import { parseUrl, readBody } from '@corral/server-kit';
 import type { Backend, Member, MemberOutcome, MemberRefusal } from '../../member/backend.js';
 import type { RootGate } from '../../auth/gate.js';
 import { admitRoot } from './auth-routes.js';
-import { readBody } from './body.js';
 import { goJsonError } from './json-error.js';
 import { goField, goJson } from './json.js';
 import { failureText, sendMessage, sendMethodNotAllowed, sendText } from './reply.js';

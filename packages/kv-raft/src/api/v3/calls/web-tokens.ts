@@ -10,8 +10,7 @@ import {
   verify,
 } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { CodedError, errorMessage } from '@corral/kit';
+import { CodedError, errorMessage, readLimitedSync } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Asker } from '@corral/mvcc';
@@ -150,9 +149,11 @@ function refuseOtherKind(signMethod: string, key: KeyObject): void {
   throw unfit(`sign-method=${signMethod} needs ${wanted}`);
 }
 
+const keyBytesMax = 1024 * 1024;
+
 function readKey<Key>(option: string, path: string, parse: (bytes: Buffer) => Key): Key {
   try {
-    return parse(readFileSync(path));
+    return parse(readLimitedSync(path, keyBytesMax));
   } catch (error) {
     throw unfit(`cannot read a key from ${option}=${path}: ${errorMessage(error)}`);
   }
