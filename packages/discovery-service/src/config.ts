@@ -55,9 +55,7 @@ export function readServiceConfig(
   }
   const { 'plain-addr': plain } = values;
   if (plain !== undefined && certFile === undefined) {
-    throw bad(
-      '--plain-addr requires TLS on --addr: set --cert-file and --key-file',
-    );
+    throw bad('--plain-addr requires TLS on --addr: set --cert-file and --key-file');
   }
   const strict = values['strict-compat'] === true;
   return {
@@ -107,7 +105,8 @@ function readToken(text: string, strict: boolean): { name: string; size: number 
   const size = Number(match?.[2] ?? 0);
   if (match === null || !isToken(name, strict) || size < 1) {
     throw bad(
-      `--token ${text} is not NAME=SIZE (NAME may contain A-Z a-z 0-9 _ - and cannot be ` + 'new, health or metrics; SIZE must be above 0)',
+      `--token ${text} is not NAME=SIZE (NAME may contain A-Z a-z 0-9 _ - and cannot be ` +
+        'new, health or metrics; SIZE must be above 0)',
     );
   }
   return { name, size };

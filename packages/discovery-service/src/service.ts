@@ -244,7 +244,9 @@ async function checkChange(
 async function sendPage(store: BackingStore, token: string, reply: FastifyReply): Promise<void> {
   const size = await store.exchange('GET', `${registryPath}/${token}/_config/size`);
   if (size.status !== 200) {
-    const text = '<!doctype html><title>Unknown token</title><p>This token does not exist or has ' + 'expired. Create a new one: <a href="/new?size=3">/new?size=3</a></p>';
+    const text =
+      '<!doctype html><title>Unknown token</title><p>This token does not exist or has ' +
+      'expired. Create a new one: <a href="/new?size=3">/new?size=3</a></p>';
     await reply.code(404).type('text/html; charset=utf-8').send(text);
     return;
   }

@@ -16,12 +16,14 @@ export function renderTokenPage(page: {
   ].join('\n');
   const state =
     missing === 0
-      ? 'The cluster is complete. Any further machine runs as a proxy (or exits, with ' + '<code>--discovery-fallback=exit</code>).'
+      ? 'The cluster is complete. Any further machine runs as a proxy (or exits, with ' +
+        '<code>--discovery-fallback=exit</code>).'
       : `Waiting for ${missing} more. The registered machines start when the cluster is complete.`;
   const lateNote =
     late.length === 0
       ? ''
-      : '<p>Machines marked "late" registered after the cluster was complete; they run as ' + 'proxies.</p>';
+      : '<p>Machines marked "late" registered after the cluster was complete; they run as ' +
+        'proxies.</p>';
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>Token ${escape(page.token)}</title></head>
 <body><h1>Token ${escape(page.token)}</h1>

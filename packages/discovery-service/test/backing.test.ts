@@ -142,7 +142,8 @@ it.each([
     await expect(service({ etcd: store.url, tokens })).rejects.toMatchObject({
       code: 'E_DISCOVERY_STORE',
       message:
-        `cannot save tokens in the store at ${store.url}: etcd 3.4.23 does not serve the v2 ` + 'API; start it with --enable-v2',
+        `cannot save tokens in the store at ${store.url}: etcd 3.4.23 does not serve the v2 ` +
+        'API; start it with --enable-v2',
     });
   },
 );

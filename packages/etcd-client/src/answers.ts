@@ -38,7 +38,8 @@ export function parseKeyResponse(
   if (json === undefined || typeof json['action'] !== 'string') {
     throw new ClientError(
       code,
-      `${answer.endpoint} responded with status ${answer.status} and a body that is not ` + 'an etcd event: ' +
+      `${answer.endpoint} responded with status ${answer.status} and a body that is not ` +
+        'an etcd event: ' +
         answer.body.slice(0, 200),
     );
   }

@@ -73,7 +73,9 @@ export const v3Rules: ApiRules = {
     const version = await versionOf(connections, endpoint, signal);
     return version === undefined || !version.startsWith('2.')
       ? undefined
-      : 'it does not serve the v3 API: start it with --enable-v3. For a cluster that ' + 'Corral started, run: corral stop && corral up --enable-v3  (this keeps its data; ' + 'in the test library, set enableV3)';
+      : 'it does not serve the v3 API: start it with --enable-v3. For a cluster that ' +
+          'Corral started, run: corral stop && corral up --enable-v3  (this keeps its data; ' +
+          'in the test library, set enableV3)';
   },
   isUntaken: isUntakenByV3,
   // 400 from etcd 3.6 on, 503 before.

@@ -135,7 +135,8 @@ export class EtcdSender {
     const tried = attempts.map(({ endpoint, cause }) => `${endpoint} (${errorMessage(cause)})`);
     throw new ClientError(
       'E_NO_ENDPOINT',
-      `no endpoint accepted ${request.method} ${request.path}: ` + `${tried.join(', ') || 'none given'}`,
+      `no endpoint accepted ${request.method} ${request.path}: ` +
+        `${tried.join(', ') || 'none given'}`,
       { details: { tried, attempts, timedOut: deadline - this.clock.now() < timerSlackMs } },
     );
   }
@@ -209,7 +210,9 @@ function unknownOutcome(
 ): ClientError {
   return new ClientError(
     'E_UNKNOWN_OUTCOME',
-    `${request.method} ${request.path} was sent to ${endpoint}, but no response arrived: ` + `${errorMessage(error)}. It may or may not have been applied; check before ` + 'you retry',
+    `${request.method} ${request.path} was sent to ${endpoint}, but no response arrived: ` +
+      `${errorMessage(error)}. It may or may not have been applied; check before ` +
+      'you retry',
     { cause: error, details: { endpoint } },
   );
 }

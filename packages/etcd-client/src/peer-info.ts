@@ -53,7 +53,10 @@ async function fetchFrom(url: string, options: FetchOptions): Promise<RemoteClus
     const { headers, body } = result.answer;
     const clusterId = headers['x-etcd-cluster-id'];
     if (typeof clusterId !== 'string' || !/^[0-9a-f]{1,16}$/i.test(clusterId)) {
-      throw new ClientError('E_BAD_ANSWER', `the response from ${url}/members has no X-Etcd-Cluster-ID header`);
+      throw new ClientError(
+        'E_BAD_ANSWER',
+        `the response from ${url}/members has no X-Etcd-Cluster-ID header`,
+      );
     }
     return { clusterId, members: parseMembers(body) };
   } finally {

@@ -55,7 +55,10 @@ async function currentIndex(
   );
   const index = Number(answer.headers['x-etcd-index'] ?? Number.NaN);
   if (Number.isInteger(index)) return index;
-  throw new ClientError('E_BAD_ANSWER', `the response from ${answer.endpoint} has no X-Etcd-Index header`);
+  throw new ClientError(
+    'E_BAD_ANSWER',
+    `the response from ${answer.endpoint} has no X-Etcd-Index header`,
+  );
 }
 
 /** An event, or the index up to which this long poll has certainly found none (0: nothing known). */
@@ -71,7 +74,8 @@ async function nextEvent(
   const recursive = options.recursive === true ? 'recursive=true&' : '';
   const path = keyPath(key, `${recursive}wait=true&waitIndex=${options.waitIndex}`);
   const endpoint = sender.endpoints.list()[0];
-  if (endpoint === undefined) throw new ClientError('E_NO_ENDPOINT', 'no endpoint is available for the watch');
+  if (endpoint === undefined)
+    throw new ClientError('E_NO_ENDPOINT', 'no endpoint is available for the watch');
   const { signal } = options;
   const result = await sender.connections.exchange(endpoint, { method: 'GET', path, signal });
   if (!result.ok) {

@@ -71,7 +71,10 @@ export class Connection {
     try {
       this.#reader.read(chunk);
       if (this.#sender.unreadBytes > unreadBytesMax) {
-        throw new ConnectionError(http2Error.enhanceYourCalm, 'the client is not reading responses');
+        throw new ConnectionError(
+          http2Error.enhanceYourCalm,
+          'the client is not reading responses',
+        );
       }
     } catch (error) {
       this.#abort(error);

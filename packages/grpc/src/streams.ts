@@ -100,7 +100,10 @@ export class Streams implements StreamHost {
     const length = end - begin;
     this.#unreportedBytes += length;
     if (this.#unreportedBytes > connectionWindow) {
-      throw new ConnectionError(http2Error.flowControl, "the connection's flow-control window was exceeded");
+      throw new ConnectionError(
+        http2Error.flowControl,
+        "the connection's flow-control window was exceeded",
+      );
     }
     if (this.#unreportedBytes >= connectionWindow / 2) {
       this.#send(numberFrame(frameType.windowUpdate, 0, this.#unreportedBytes));

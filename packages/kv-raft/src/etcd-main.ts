@@ -8,7 +8,10 @@ import { runServer } from './server-main.js';
 const configBytesMax = 1024 * 1024;
 
 const notHere: ReadonlyMap<string | undefined, string> = new Map([
-  ['gateway', 'give clients the URLs of all members, or put a TCP load balancer in front of the members'],
+  [
+    'gateway',
+    'give clients the URLs of all members, or put a TCP load balancer in front of the members',
+  ],
   ['grpc-proxy', 'give clients the URLs of all members'],
 ]);
 

@@ -64,7 +64,8 @@ function explainRemoval(
   });
   if (isEtcdData(config)) {
     logger.error(
-      `use a different data-dir for a new member: ${config.dataDir} contains the data of ` + 'a real etcd, which would be imported again',
+      `use a different data-dir for a new member: ${config.dataDir} contains the data of ` +
+        'a real etcd, which would be imported again',
     );
   }
 }

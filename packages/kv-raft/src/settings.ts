@@ -65,7 +65,9 @@ export function judgeSetting(name: string, value: string, store: StoreKind): Jud
   const wanted = value === '' ? undefined : wantedFor(flag, value);
   if (wanted !== undefined) return { kind: 'wrong', wanted };
   if (store === 'etcd') {
-    return isOfEtcd(flag) ? { kind: 'counts' } : { kind: 'idle', why: 'real etcd does not have this setting' };
+    return isOfEtcd(flag)
+      ? { kind: 'counts' }
+      : { kind: 'idle', why: 'real etcd does not have this setting' };
   }
   if (name === 'enable-v2' && parseGoBoolean(value) === false) {
     return { kind: 'idle', why: 'the members of a cluster always serve the v2 API' };

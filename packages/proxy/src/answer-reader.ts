@@ -132,7 +132,8 @@ export class AnswerReader {
   #findEnd(status: number, length: string | undefined, coding: string | undefined): void {
     if (!this.#hasBody || status === 204 || status === 304) return;
     if (coding !== undefined) {
-      if (coding.toLowerCase() !== 'chunked' || length !== undefined) throw malformed('its Transfer-Encoding is unsupported');
+      if (coding.toLowerCase() !== 'chunked' || length !== undefined)
+        throw malformed('its Transfer-Encoding is unsupported');
       this.#chunks = new Chunks();
     } else if (length !== undefined) {
       if (!/^\d{1,15}$/.test(length)) throw malformed('its Content-Length is not a number');

@@ -60,7 +60,12 @@ export const etcdProxy: Program = {
   defaults: '2.3',
   flags: [
     ...group('clustering', [
-      ['initial-cluster', 'text', '', 'peer URLs of the members, as a comma-separated list of NAME=URL'],
+      [
+        'initial-cluster',
+        'text',
+        '',
+        'peer URLs of the members, as a comma-separated list of NAME=URL',
+      ],
       [
         'discovery',
         'text',
@@ -72,7 +77,12 @@ export const etcdProxy: Program = {
     ]),
     ...proxyFlags.map((flag) =>
       flag.name === 'proxy'
-        ? { ...flag, fallback: 'on', help: 'proxy mode: readonly or on', choices: ['readonly', 'on'] }
+        ? {
+            ...flag,
+            fallback: 'on',
+            help: 'proxy mode: readonly or on',
+            choices: ['readonly', 'on'],
+          }
         : flag,
     ),
     ...group('proxy', [
@@ -156,6 +166,7 @@ function checkStart({ dataDir, initialCluster, discovery, discoverySrv }: ProxyC
   if (hasCluster || existsSync(peersFile(dataDir))) return;
   throw new Refused(
     1,
-    'no cluster to forward to. Set one of -initial-cluster NAME=http://HOST:2380, ' + '-discovery URL or -discovery-srv DOMAIN',
+    'no cluster to forward to. Set one of -initial-cluster NAME=http://HOST:2380, ' +
+      '-discovery URL or -discovery-srv DOMAIN',
   );
 }

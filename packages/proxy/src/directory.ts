@@ -78,16 +78,21 @@ export class Directory {
     if (signal.aborted) return;
     if (cluster === undefined) {
       if (endpoints.size === 0) {
-        logger.warn('proxy: could not fetch the member list from any member', { peers: this.#peerUrls });
+        logger.warn('proxy: could not fetch the member list from any member', {
+          peers: this.#peerUrls,
+        });
       }
       return;
     }
     this.#clusterId ??= cluster.clusterId;
     if (this.#clusterId !== cluster.clusterId) {
-      logger.error('proxy: the peers now belong to another cluster; keeping the last known members', {
-        was: this.#clusterId,
-        is: cluster.clusterId,
-      });
+      logger.error(
+        'proxy: the peers now belong to another cluster; keeping the last known members',
+        {
+          was: this.#clusterId,
+          is: cluster.clusterId,
+        },
+      );
       return;
     }
     this.#incomplete = cluster.members.some((member) => member.clientUrls.length === 0);
@@ -170,7 +175,8 @@ export class Directory {
     } catch (error) {
       throw new ProxyError(
         'E_PROXY_DATA',
-        `cannot read ${this.#file}: ${errorMessage(error)}. Delete the file to use the ` + 'peers from --initial-cluster or --discovery',
+        `cannot read ${this.#file}: ${errorMessage(error)}. Delete the file to use the ` +
+          'peers from --initial-cluster or --discovery',
         { cause: error },
       );
     }

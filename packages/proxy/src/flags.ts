@@ -15,10 +15,18 @@ export const proxyFlags: readonly Flag[] = [
     group: 'proxy',
   },
   milliseconds('proxy-failure-wait', '5000', 'milliseconds for which a failed endpoint is skipped'),
-  milliseconds('proxy-refresh-interval', '30000', 'milliseconds between refreshes of the endpoint list'),
+  milliseconds(
+    'proxy-refresh-interval',
+    '30000',
+    'milliseconds between refreshes of the endpoint list',
+  ),
   milliseconds('proxy-dial-timeout', '1000', 'dial timeout in milliseconds (0 = none)'),
   milliseconds('proxy-write-timeout', '5000', 'write timeout in milliseconds (0 = none)'),
-  milliseconds('proxy-read-timeout', '0', 'read timeout in milliseconds (0 = none); it also closes watches'),
+  milliseconds(
+    'proxy-read-timeout',
+    '0',
+    'read timeout in milliseconds (0 = none); it also closes watches',
+  ),
 ];
 
 export type ProxySettings = ReturnType<typeof readProxy>;

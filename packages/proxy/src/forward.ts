@@ -49,7 +49,11 @@ export async function forward(
   const { endpoints, clock, logger, members, metrics, probes } = options;
   const startedAt = clock.now();
   if ((request.headers.via ?? '').includes(options.mark)) {
-    refuse(client, 502, 'proxy: forwarding loop: this request has already passed through this proxy');
+    refuse(
+      client,
+      502,
+      'proxy: forwarding loop: this request has already passed through this proxy',
+    );
     return;
   }
   const isShared = isPlainRead(request);

@@ -220,7 +220,8 @@ export class MemberConnection {
     if (isOver || this.#asked.length < 2) return;
     this.#patience ??= this.#all.options.clock.setTimer(patienceMs, () => {
       for (const { asker } of this.#asked.slice(1)) {
-        if (asker !== undefined) this.leave(asker, 'an earlier response on the connection is slow', true);
+        if (asker !== undefined)
+          this.leave(asker, 'an earlier response on the connection is slow', true);
       }
     });
   };

@@ -80,7 +80,10 @@ describe('an answer', () => {
     ['HTTP/1.1 200 OK\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n', 'coding'],
     ['HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n', 'no number'],
     ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nz\r\n', 'no size'],
-    ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nabc\r\n', 'longer than its declared size'],
+    [
+      'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nabc\r\n',
+      'longer than its declared size',
+    ],
     ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\na', 'another end'],
     ['HTTP/1.1 200 OK\r\nTransfer-Encoding : chunked\r\nContent-Length: 1\r\n\r\n', 'is none'],
     ['HTTP/1.1 200 OK\r\nX-A: 1\nX-B: 2\r\n\r\n', 'is none'],

@@ -251,7 +251,8 @@ describe('a write', () => {
       expect(answer.status).toBe(502);
       expect(JSON.parse(answer.text)).toEqual({
         message:
-          'proxy: unable to get response from 1 endpoint(s): the outcome of this write is ' + 'unknown, so it was not retried',
+          'proxy: unable to get response from 1 endpoint(s): the outcome of this write is ' +
+          'unknown, so it was not retried',
       });
       expect(members.map((one) => one.seen.length).sort()).toEqual([0, 0, 1]);
     },

@@ -31,7 +31,9 @@ export function onAppend(core: Core, message: Append): void {
 export function onHeartbeat(core: Core, message: Heartbeat): void {
   invariant(
     message.commit <= core.log.lastIndex,
-    `the leader reports that this member has entry ${message.commit}, but its log ends ` + `at ${core.log.lastIndex}: entries that it had acknowledged are gone. Remove this ` + 'member from the cluster and add it again with an empty data directory',
+    `the leader reports that this member has entry ${message.commit}, but its log ends ` +
+      `at ${core.log.lastIndex}: entries that it had acknowledged are gone. Remove this ` +
+      'member from the cluster and add it again with an empty data directory',
   );
   // One that only tells a commit index needs no answer, as long as the leader hears from this member once a tick.
   const isNotice = message.commit > core.commit && message.readRound === 0;

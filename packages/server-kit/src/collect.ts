@@ -68,7 +68,10 @@ export function collect(
   const notices =
     file === undefined
       ? addEnvironment(program, environment, raw, warnings)
-      : [`using the configuration file ${file.path}; other flags and environment variables ` + 'are ignored'];
+      : [
+          `using the configuration file ${file.path}; other flags and environment variables ` +
+            'are ignored',
+        ];
   const given = new Map<string, Given>();
   const todays = todaysNames(program);
   for (const [name, one] of raw) {

@@ -172,7 +172,8 @@ class DiscoveryClient {
     try {
       const answer = await this.#exchange({ method: 'GET', url, timeoutMs: waitTimeoutMs });
       // Whoever looks again at once, however often, must not be the one that keeps the service busy.
-      if (answer.status !== 200) throw new Error(`it responded to a watch with status ${answer.status}`);
+      if (answer.status !== 200)
+        throw new Error(`it responded to a watch with status ${answer.status}`);
       if (answer.etcdIndex === 0) throw new Error('its response has no X-Etcd-Index header');
     } catch (error) {
       await this.#pause('waiting for other nodes', error);
@@ -287,7 +288,8 @@ function parseSize(answer: EtcdAnswer): number {
   if (size > 0) return size;
   throw new BootstrapError(
     'E_DISCOVERY',
-    `failed to join discovery cluster (discovery: size key is bad): "${text}" is not a ` + 'cluster size',
+    `failed to join discovery cluster (discovery: size key is bad): "${text}" is not a ` +
+      'cluster size',
   );
 }
 

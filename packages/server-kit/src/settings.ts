@@ -147,7 +147,8 @@ export function checkBootstrapFlags(
   }
   if (discovery !== undefined && !isHttpUrl(discovery)) {
     throw verifying(
-      `-discovery=${discovery} is not a valid discovery URL: expected ` + 'http://HOST[:PORT]/TOKEN, or the same with https',
+      `-discovery=${discovery} is not a valid discovery URL: expected ` +
+        'http://HOST[:PORT]/TOKEN, or the same with https',
     );
   }
 }

@@ -74,7 +74,8 @@ export async function srvCluster(options: SrvOptions): Promise<Map<string, Plain
     for (const failure of failures) logger.warn(failure);
     throw new BootstrapError(
       'E_DISCOVERY',
-      `error setting up initial cluster: ${failures.join(', ')}. Publish one of these ` + `SRV records for ${domain}, or list the members with -initial-cluster`,
+      `error setting up initial cluster: ${failures.join(', ')}. Publish one of these ` +
+        `SRV records for ${domain}, or list the members with -initial-cluster`,
       { details: { domain } },
     );
   }
@@ -110,7 +111,9 @@ async function ownAddress(url: PlainUrl, names: Names): Promise<string> {
   } catch (error) {
     throw new BootstrapError(
       'E_DISCOVERY',
-      `error setting up initial cluster: couldn't resolve host ${host}:${port} during ` + `SRV discovery: ${errorMessage(error)}. Use a resolvable host name or an IP ` + 'address in -initial-advertise-peer-urls',
+      `error setting up initial cluster: couldn't resolve host ${host}:${port} during ` +
+        `SRV discovery: ${errorMessage(error)}. Use a resolvable host name or an IP ` +
+        'address in -initial-advertise-peer-urls',
       { cause: error, details: { url } },
     );
   }

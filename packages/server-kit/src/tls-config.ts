@@ -19,7 +19,8 @@ export function readTls(side: TlsSide, text: (flag: string) => string): TlsFileN
     const given = `key: ${keyFile ?? ''}, cert: ${certFile ?? ''}`;
     throw new Refused(
       1,
-      `KeyFile and CertFile must both be present[${given}]. Set both -${prefix}cert-file ` + `and -${prefix}key-file, or neither`,
+      `KeyFile and CertFile must both be present[${given}]. Set both -${prefix}cert-file ` +
+        `and -${prefix}key-file, or neither`,
     );
   }
   const oldCa = optional('ca-file');
@@ -100,7 +101,8 @@ export function warnOfPublicCas(side: TlsSide, files: TlsFileNames): string[] {
   if (!files.clientCertAuth || files.caFiles.length > 0 || files.certFile === undefined) return [];
   const prefix = side === 'peer' ? 'peer-' : '';
   return [
-    `-${prefix}client-cert-auth without -${prefix}trusted-ca-file accepts any ` + 'certificate that is signed by a public CA. Specify your own CA file.',
+    `-${prefix}client-cert-auth without -${prefix}trusted-ca-file accepts any ` +
+      'certificate that is signed by a public CA. Specify your own CA file.',
   ];
 }
 
@@ -118,7 +120,8 @@ export function checkListenUrls(
     if (secure && files.certFile === undefined && !makesOwn) {
       throw new Refused(
         1,
-        `cannot listen on TLS for ${url}: KeyFile and CertFile are not presented. Set ` + `-${prefix}cert-file and -${prefix}key-file, or use an http URL`,
+        `cannot listen on TLS for ${url}: KeyFile and CertFile are not presented. Set ` +
+          `-${prefix}cert-file and -${prefix}key-file, or use an http URL`,
       );
     }
     if (secure) continue;

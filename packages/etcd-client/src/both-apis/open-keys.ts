@@ -26,7 +26,8 @@ export const commandVariable = 'CORRAL_ETCDCTL_COMMAND';
 const plain = launcherOf('etcdctl');
 
 export const gatewayWarning =
-  "v3 keys may remain unprotected: the server's JSON gateway is disabled, so the v3 API " + 'was not changed';
+  "v3 keys may remain unprotected: the server's JSON gateway is disabled, so the v3 API " +
+  'was not changed';
 
 const allKeys: Permissions = { read: ['/*'], write: ['/*'] };
 const noKeys: Permissions = { read: [], write: [] };
@@ -62,12 +63,16 @@ export function v2Warnings(
     return [advice(`all v2 keys remain unprotected: ${why}`, commands)];
   }
   if (guest === undefined) {
-    const what = 'the v2 keys that the guest role can access remain unprotected (all keys, unless you ' + 'changed that role)';
+    const what =
+      'the v2 keys that the guest role can access remain unprotected (all keys, unless you ' +
+      'changed that role)';
     return [`${what}. To list them:\n  ${asRoot} role get guest\n${protection(revokes)}`];
   }
   if (open.length === 0) return [];
   const keys = open.map(({ pattern, accesses }) => `${pattern} (${accesses.join(', ')})`);
-  return [advice(`these v2 keys remain accessible through the guest role: ${keys.join(', ')}`, revokes)];
+  return [
+    advice(`these v2 keys remain accessible through the guest role: ${keys.join(', ')}`, revokes),
+  ];
 }
 
 /** `why` authentication is off in v3, if it is. */

@@ -34,8 +34,9 @@ const io = {
 };
 
 const words =
-  own.givenWords('Pass a binary value on standard input, or a binary key through "txn": put "\\xff" value') ??
-  process.exit(1);
+  own.givenWords(
+    'Pass a binary value on standard input, or a binary key through "txn": put "\\xff" value',
+  ) ?? process.exit(1);
 
 // Each API has a client and commands of its own; only those that are asked for are loaded.
 const which = chosen === undefined ? await import('./which-api.js') : undefined;

@@ -58,6 +58,7 @@ const certificateCures: ReadonlyMap<string, string> = new Map([
   ['CERT_HAS_EXPIRED', 'The server needs a new certificate'],
   [
     'CA signature digest algorithm too weak',
-    'The certificate is signed with SHA-1 or MD5. The server needs a new one, signed ' + 'with SHA-256. Until then, add its SHA-1 certificate to the --ca-file bundle',
+    'The certificate is signed with SHA-1 or MD5. The server needs a new one, signed ' +
+      'with SHA-256. Until then, add its SHA-1 certificate to the --ca-file bundle',
   ],
 ]);

@@ -35,7 +35,11 @@ export const commands = {
     flags: [
       bool('auto-compact', 'compact the history after the test'),
       bool('auto-defrag', 'defragment the endpoints after the test'),
-      text('load', 'workload size: s, m, l or xl (150, 1000, 8000 or 15000 writes per second)', 's'),
+      text(
+        'load',
+        'workload size: s, m, l or xl (150, 1000, 8000 or 15000 writes per second)',
+        's',
+      ),
       text('prefix', 'prefix for the test keys', '/etcdctl-check-perf/'),
     ],
   },
@@ -47,7 +51,10 @@ export const commands = {
   defrag: {
     words: '',
     usage: 'Releases unused storage space on the members',
-    flags: [cluster, text('data-dir', 'not supported: members can only be defragmented while running')],
+    flags: [
+      cluster,
+      text('data-dir', 'not supported: members can only be defragmented while running'),
+    ],
   },
   del: {
     words: '[options] <key> [range_end]',
@@ -119,7 +126,14 @@ export const commands = {
   lock: {
     words: '<lockname> [-- exec-command arg1 arg2 ...]',
     usage: 'Holds a lock while a command runs, or until interrupted',
-    flags: [flag('int', '10', 'ttl', 'session TTL in seconds; the lock is released this long after its holder dies')],
+    flags: [
+      flag(
+        'int',
+        '10',
+        'ttl',
+        'session TTL in seconds; the lock is released this long after its holder dies',
+      ),
+    ],
   },
   'make-mirror': {
     words: '[options] <destination>',
@@ -143,7 +157,9 @@ export const commands = {
   'member list': {
     words: '',
     usage: 'Lists all members',
-    more: 'The simple format has these columns: ID, Status, Name, Peer Addrs, Client Addrs, Is ' + 'Learner.',
+    more:
+      'The simple format has these columns: ID, Status, Name, Peer Addrs, Client Addrs, Is ' +
+      'Learner.',
   },
   'member promote': { words: '<memberID>', usage: 'Promotes a learner to a voting member' },
   'member remove': { words: '<memberID>', usage: 'Removes a member from the cluster' },
@@ -184,14 +200,27 @@ export const commands = {
   'snapshot restore': {
     words: '<filename> [options]',
     usage: 'Restores a snapshot into the data directory of a member of a new cluster',
-    more: "Run it once for each member, with that member's name and peer URLs. Use the same " + '--initial-cluster and --initial-cluster-token for all members.',
+    more:
+      "Run it once for each member, with that member's name and peer URLs. Use the same " +
+      '--initial-cluster and --initial-cluster-token for all members.',
     flags: [
-      text('bump-revision', 'number to add to the revision, so that watches from the old cluster are canceled', '0'),
+      text(
+        'bump-revision',
+        'number to add to the revision, so that watches from the old cluster are canceled',
+        '0',
+      ),
       text('data-dir', 'data directory to create (default NAME.etcd)'),
       text('initial-advertise-peer-urls', 'peer URLs of this member', 'http://localhost:2380'),
       text('initial-cluster', 'names and peer URLs of all members (default: only this member)'),
-      text('initial-cluster-token', 'token that makes the cluster and member IDs unique', 'etcd-cluster'),
-      bool('mark-compacted', 'mark all earlier revisions as compacted; required with --bump-revision'),
+      text(
+        'initial-cluster-token',
+        'token that makes the cluster and member IDs unique',
+        'etcd-cluster',
+      ),
+      bool(
+        'mark-compacted',
+        'mark all earlier revisions as compacted; required with --bump-revision',
+      ),
       text('name', 'name of this member', 'default'),
       bool(
         'skip-hash-check',
@@ -209,7 +238,10 @@ export const commands = {
   txn: {
     words: '[options]',
     usage: 'Runs several requests as one conditional transaction',
-    more: 'Reads three sections from standard input: comparisons such as mod("key") > "3", ' + 'requests to run if all comparisons are true, and requests to run otherwise. An ' + 'empty line ends each section.',
+    more:
+      'Reads three sections from standard input: comparisons such as mod("key") > "3", ' +
+      'requests to run if all comparisons are true, and requests to run otherwise. An ' +
+      'empty line ends each section.',
     flags: [{ ...bool('interactive', 'prompt for each section'), short: 'i' }],
   },
   'user add': {
@@ -218,7 +250,10 @@ export const commands = {
     flags: [
       passwordPrompt,
       text('new-user-password', 'password of the new user'),
-      bool('no-password', 'create a user without a password, who authenticates by certificate only'),
+      bool(
+        'no-password',
+        'create a user without a password, who authenticates by certificate only',
+      ),
     ],
   },
   'user delete': { words: '<user name>', usage: 'Deletes a user' },
@@ -240,7 +275,10 @@ export const commands = {
     words: '[options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]',
     usage: 'Watches keys for changes, and optionally runs a command for each event',
     flags: [
-      { ...bool('interactive', 'read commands such as "watch --prefix key" from standard input'), short: 'i' },
+      {
+        ...bool('interactive', 'read commands such as "watch --prefix key" from standard input'),
+        short: 'i',
+      },
       bool('prefix', 'watch all keys with the given prefix'),
       bool('prev-kv', 'also print the previous key-value pair'),
       bool('progress-notify', 'print periodic progress notifications'),

@@ -33,7 +33,10 @@ export const globalFlags: readonly Flag[] = [
   int('max-request-bytes', 'ignored by Corral: the server enforces its own limit'),
   text('password', 'password for --user'),
   text('user', 'authenticate as NAME or NAME:PASSWORD; prompts for the password if it is missing'),
-  { ...text('write-out', 'output format: simple, fields, json, protobuf or table', 'simple'), short: 'w' },
+  {
+    ...text('write-out', 'output format: simple, fields, json, protobuf or table', 'simple'),
+    short: 'w',
+  },
 ];
 
 /** While no API is chosen, the v2 spelling of --user works too. */

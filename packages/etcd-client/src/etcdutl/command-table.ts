@@ -13,7 +13,9 @@ const commands = {
   hashkv: {
     words: '<filename>',
     usage: 'Prints the hash of the key-value history in a snapshot',
-    more: 'Real etcd computes the same hash for these keys. The simple format has these ' + 'columns: hash, hash revision, compact revision.',
+    more:
+      'Real etcd computes the same hash for these keys. The simple format has these ' +
+      'columns: hash, hash revision, compact revision.',
     flags: [int('rev', 'hash up to this revision (0 = latest)')],
   },
   migrate: {
@@ -28,7 +30,9 @@ const commands = {
   'snapshot restore': {
     words: '<filename> --data-dir <directory> [options]',
     usage: 'Restores a snapshot into the data directory of a member of a new cluster',
-    more: "Run it once for each member, with that member's name and peer URLs. Use the same " + '--initial-cluster and --initial-cluster-token for all members.',
+    more:
+      "Run it once for each member, with that member's name and peer URLs. Use the same " +
+      '--initial-cluster and --initial-cluster-token for all members.',
     flags: [
       ...commandFlags('snapshot restore'),
       int('initial-memory-map-size', 'ignored by Corral'),
@@ -49,5 +53,7 @@ export const etcdutl: CommandSet & { readonly commands: typeof commands } = {
   about: 'Operates on etcd data files, without a running server',
   commands,
   groups: { snapshot: 'Manages snapshots' },
-  globalFlags: [{ ...text('write-out', 'output format: simple, fields, json or table', 'simple'), short: 'w' }],
+  globalFlags: [
+    { ...text('write-out', 'output format: simple, fields, json or table', 'simple'), short: 'w' },
+  ],
 };

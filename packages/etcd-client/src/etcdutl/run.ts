@@ -119,7 +119,10 @@ function runDefrag({ flags, io }: Context): void {
   const whose = ownerOf(folder);
   if (whose === 'etcd') throw fail(`it belongs to a real etcd: ${ownTool}`);
   if (whose === undefined) throw fail(missing(folder));
-  io.stderr(`${folder} does not need defragmentation: Corral does not store its data in a bbolt ` + 'database\n');
+  io.stderr(
+    `${folder} does not need defragmentation: Corral does not store its data in a bbolt ` +
+      'database\n',
+  );
 }
 
 function runMigrate({ flags }: Context): void {
@@ -137,8 +140,12 @@ function runMigrate({ flags }: Context): void {
   if (whose === 'etcd') {
     throw new Exit('error', `${folder} is the data directory of a real etcd: ${ownTool}`);
   }
-  const how = 'To move its keys, save a snapshot and restore it with the etcdutl of the target version';
-  throw new Exit('error', `${folder} contains Corral data, which no version of etcd can read. ${how}`);
+  const how =
+    'To move its keys, save a snapshot and restore it with the etcdutl of the target version';
+  throw new Exit(
+    'error',
+    `${folder} contains Corral data, which no version of etcd can read. ${how}`,
+  );
 }
 
 const ownTool = 'use the etcdutl that came with that etcd';

@@ -34,7 +34,8 @@ export const tokenRefusals: readonly string[] = [
 export function unknownOutcome(endpoint: string, status: number, message: string): ClientError {
   return new ClientError(
     'E_UNKNOWN_OUTCOME',
-    `${endpoint} returned no result: ${message}. The write may still be applied; check ` + 'before you retry',
+    `${endpoint} returned no result: ${message}. The write may still be applied; check ` +
+      'before you retry',
     { details: { endpoint, status, message } },
   );
 }

@@ -46,7 +46,9 @@ export async function queueUp(
     const asked = await caller.call('range', upToMine, { signal });
     const [own, next] = asked.kvs;
     if (own?.key !== key) {
-      throw new Error(`${Buffer.from(key, 'latin1').toString()} was deleted while waiting for the lock`);
+      throw new Error(
+        `${Buffer.from(key, 'latin1').toString()} was deleted while waiting for the lock`,
+      );
     }
     if (next === undefined) return { key, createRevision };
     const startRevision = (asked.header?.revision ?? 0) + 1;

@@ -60,7 +60,9 @@ function compareOf(condition: Condition): Sparse<MessageOf<typeof compare>> {
   demandFields('a condition', condition, ['key', 'is', ...facts], facts);
   const result = signs.indexOf(condition.is ?? '=');
   if (result < 0)
-    throw new TypeError(`the operator of a condition must be =, !=, < or >, not ${String(condition.is)}`);
+    throw new TypeError(
+      `the operator of a condition must be =, !=, < or >, not ${String(condition.is)}`,
+    );
   const common = { key: bytesOf(condition.key), result };
   if ('value' in condition) return { ...common, target: 3, value: bytesOf(condition.value) };
   if ('version' in condition) return { ...common, target: 0, version: condition.version };
@@ -91,9 +93,13 @@ function demandFields(
   const names = Object.keys(given);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined)
-    throw new TypeError(`${what} has the unknown field ${unknown}; valid fields: ${known.join(', ')}`);
+    throw new TypeError(
+      `${what} has the unknown field ${unknown}; valid fields: ${known.join(', ')}`,
+    );
   if (oneOf.length === 0 || names.filter((name) => oneOf.includes(name)).length === 1) return;
-  throw new TypeError(`${what} must have exactly one of ${oneOf.join(', ')}, but has ${JSON.stringify(names)}`);
+  throw new TypeError(
+    `${what} must have exactly one of ${oneOf.join(', ')}, but has ${JSON.stringify(names)}`,
+  );
 }
 
 export function resultOf(response: MessageOf<typeof responseOp>): OperationResult {

@@ -42,7 +42,8 @@ it('backup without etcd2 says what is missing', async () => {
   expect(ran).toEqual({
     stdout: '',
     stderr:
-      'cannot back up: this requires the program etcd2, which cannot be started: spawn etcd2 ' + 'ENOENT. Put etcd2 on PATH\n',
+      'cannot back up: this requires the program etcd2, which cannot be started: spawn etcd2 ' +
+      'ENOENT. Put etcd2 on PATH\n',
     code: 1,
   });
 });

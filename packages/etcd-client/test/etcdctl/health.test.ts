@@ -28,7 +28,8 @@ it('does not call a stopped member healthy because another answers at its addres
 
   expect(ran).toEqual({
     stdout:
-      `member a1 is healthy: got healthy result from ${url}\nmember b2 is unreachable: ` + `member a1 responds on ${url}\ncluster is degraded\n`,
+      `member a1 is healthy: got healthy result from ${url}\nmember b2 is unreachable: ` +
+      `member a1 responds on ${url}\ncluster is degraded\n`,
     stderr: '',
     code: 5,
   });

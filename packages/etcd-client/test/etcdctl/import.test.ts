@@ -99,7 +99,11 @@ describe('import', () => {
 
   it.each<[string, unknown, string]>([
     ['no JSON', 'abc', 'cannot recover the snapshot file: it is not a JSON object with a "Root"'],
-    ['other JSON', { Root: 7 }, 'cannot recover the snapshot file: it is not a JSON object with a "Root"'],
+    [
+      'other JSON',
+      { Root: 7 },
+      'cannot recover the snapshot file: it is not a JSON object with a "Root"',
+    ],
     [
       'a damaged node',
       { Root: directory({ a: 1 }) },

@@ -137,7 +137,8 @@ describe('etcdctl at a server without the v2 API', () => {
       runWith({ ETCDCTL_ENDPOINTS: url, ETCDCTL_PEERS: url }, 'get a'),
     ];
 
-    for (const ran of all) expect(ran).toEqual([2, '', expect.stringContaining('does not serve the v2 API')]);
+    for (const ran of all)
+      expect(ran).toEqual([2, '', expect.stringContaining('does not serve the v2 API')]);
   });
 });
 

@@ -315,7 +315,9 @@ it('a cluster without the v3 API is told what it lacks', async () => {
   const ran = await ours(['put', 'a', '1'], { endpoints });
 
   expect(ran.code).toBe(1);
-  expect(ran.stderr).toMatch(/^Error: it does not serve the v3 API: start it with --enable-v3.*\n$/);
+  expect(ran.stderr).toMatch(
+    /^Error: it does not serve the v3 API: start it with --enable-v3.*\n$/,
+  );
 });
 
 it('check perf judges rate, slowest write and deviation', () => {

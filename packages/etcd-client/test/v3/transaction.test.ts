@@ -5,9 +5,15 @@ import type { Transaction } from '../../src/v3/transaction.js';
 
 it.each([
   [{ if: [{ key: 'a', value: '1', is: '==' }] }, 'must be =, !=, < or >, not =='],
-  [{ if: [{ key: 'a', vlue: '1' }] }, 'a condition has the unknown field vlue; valid fields: key, is, value'],
+  [
+    { if: [{ key: 'a', vlue: '1' }] },
+    'a condition has the unknown field vlue; valid fields: key, is, value',
+  ],
   [{ if: [{ key: 'a' }] }, 'a condition must have exactly one of value, version'],
-  [{ if: [{ key: 'a', value: '1', version: 1 }] }, 'a condition must have exactly one of value, version'],
+  [
+    { if: [{ key: 'a', value: '1', version: 1 }] },
+    'a condition must have exactly one of value, version',
+  ],
   [{ thn: [] }, 'a transaction has the unknown field thn; valid fields: if, then, else'],
   [{ then: [{ set: 'a', value: '1' }] }, 'an operation has no set'],
   [{ then: [{ put: 'a', value: 1 }] }, 'keys and values must be strings or bytes, not 1'],

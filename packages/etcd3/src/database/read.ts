@@ -155,9 +155,11 @@ export class DatabaseReader implements Disposable {
   #elementsOf(page: Buffer): readonly Element[] {
     const kind = page.readUInt16LE(8);
     const isBranch = kind === pageKinds.branch;
-    if (!isBranch && kind !== pageKinds.leaf) throw this.#damaged(`a page has the unexpected type ${kind}`);
+    if (!isBranch && kind !== pageKinds.leaf)
+      throw this.#damaged(`a page has the unexpected type ${kind}`);
     const count = page.readUInt16LE(10);
-    if (pageHeadSize + count * elementHeadSize > page.length) throw this.#damaged('a page is truncated');
+    if (pageHeadSize + count * elementHeadSize > page.length)
+      throw this.#damaged('a page is truncated');
     return Array.from({ length: count }, (_, index) => {
       const head = pageHeadSize + index * elementHeadSize;
       const numbers = [0, 4, 8, 12].map((offset) => page.readUInt32LE(head + offset));
@@ -203,7 +205,8 @@ export class DatabaseReader implements Disposable {
     const end = this.#size - 32;
     const step = 1024 * 1024;
     for (let at = 0; at < end; at += step) hash.update(this.#read(at, Math.min(step, end - at)));
-    if (!hash.digest().equals(this.#read(end, 32))) throw this.#damaged('its SHA-256 checksum does not match');
+    if (!hash.digest().equals(this.#read(end, 32)))
+      throw this.#damaged('its SHA-256 checksum does not match');
   }
 
   #read(offset: number, length: number): Buffer {

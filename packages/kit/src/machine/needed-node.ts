@@ -10,7 +10,10 @@ export function lackOfNode(version = process.versions.node): string | undefined 
   const [[major = 0, minor = 0] = [], [majorMin = 0, minorMin = 0] = []] = numbers;
   if (major > majorMin || (major === majorMin && minor >= minorMin)) return undefined;
   const here = `${version} (${process.execPath})`;
-  return `Corral needs Node ${neededNode} or later, and this is ${here}: install a newer ` + 'version, or put its directory first on PATH';
+  return (
+    `Corral needs Node ${neededNode} or later, and this is ${here}: install a newer ` +
+    'version, or put its directory first on PATH'
+  );
 }
 
 /** Ends this process where its Node is too old. */

@@ -19,7 +19,8 @@ export function ownWords(words = process.argv.slice(2), show = shownBySystem): r
     return whole;
   const at = words.findIndex((word) => word.includes(lost)) + 1;
   throw new Error(
-    `argument ${at} contains either invalid UTF-8 or the character U+FFFD, which cannot ` + 'be distinguished on this system',
+    `argument ${at} contains either invalid UTF-8 or the character U+FFFD, which cannot ` +
+      'be distinguished on this system',
   );
 }
 

@@ -218,9 +218,12 @@ function tunnel(
 function refusal({ statusCode = 0 }: IncomingMessage, target: string, options: HttpOptions): Error {
   const cure =
     statusCode === 407
-      ? '. Specify its user and password: ' + `${options.words.proxySetting}http://USER:PASSWORD@HOST:PORT`
+      ? '. Specify its user and password: ' +
+        `${options.words.proxySetting}http://USER:PASSWORD@HOST:PORT`
       : '';
-  return new Error(`the proxy responded with status ${statusCode} to the request for ${target}${cure}`);
+  return new Error(
+    `the proxy responded with status ${statusCode} to the request for ${target}${cure}`,
+  );
 }
 
 type Proxy = {
@@ -258,7 +261,9 @@ async function readBody(
   for await (const chunk of response) {
     bytes += (chunk as Buffer).length;
     if (bytes > bytesMax) {
-      throw new Error(`the response from ${words.service} is larger than the limit of ${bytesMax / 2 ** 20} MiB`);
+      throw new Error(
+        `the response from ${words.service} is larger than the limit of ${bytesMax / 2 ** 20} MiB`,
+      );
     }
     chunks.push(chunk as Buffer);
   }

@@ -42,7 +42,8 @@ export function pairProblem(cert: string, key: string): string | undefined {
     const [first, ...others] = blocks.map((block) => new X509Certificate(block));
     if (first?.checkPrivateKey(own) !== false) return undefined;
     return others.some((one) => one.checkPrivateKey(own))
-      ? 'key values mismatch: the certificate for this key is not the first one in its ' + 'file. Move it to the top'
+      ? 'key values mismatch: the certificate for this key is not the first one in its ' +
+          'file. Move it to the top'
       : 'key values mismatch: the key belongs to another certificate';
   } catch (error) {
     return `${errorMessage(error)}. Use an unencrypted PEM key and its matching certificate`;

@@ -103,10 +103,13 @@ export class TlsFiles {
       logger.info('reloaded the changed certificate files', { files });
       this.#warn();
     } catch (error) {
-      logger.error('the changed certificate files cannot be used; keeping the previous certificates', {
-        files,
-        error: errorMessage(error),
-      });
+      logger.error(
+        'the changed certificate files cannot be used; keeping the previous certificates',
+        {
+          files,
+          error: errorMessage(error),
+        },
+      );
     }
   }
 
@@ -229,7 +232,8 @@ function readContent({ certFile, keyFile, caFiles }: TlsFileNames): Content {
   } catch (error) {
     throw new TlsFilesError(
       'E_TLS_FILES',
-      `cannot use ${pair}: ${errorMessage(error)}. Create a new pair (openssl: -newkey ` + 'rsa:2048 -sha256)',
+      `cannot use ${pair}: ${errorMessage(error)}. Create a new pair (openssl: -newkey ` +
+        'rsa:2048 -sha256)',
       { cause: error, details },
     );
   }
@@ -247,7 +251,8 @@ function readCertificates(file: string): string {
   } catch (error) {
     throw new TlsFilesError(
       'E_TLS_FILES',
-      `cannot use the certificates in ${file}: ${errorMessage(error)}. Specify a file of ` + 'PEM certificates',
+      `cannot use the certificates in ${file}: ${errorMessage(error)}. Specify a file of ` +
+        'PEM certificates',
       { cause: error, details: { file } },
     );
   }

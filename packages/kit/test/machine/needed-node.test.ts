@@ -7,6 +7,7 @@ it.each(['20.19.0', '20.20.2', '21.0.0', '22.4.1', '100.0.0'])('%s will do', (ve
 
 it.each(['20.18.3', '20.2.0', '18.20.8', '8.17.0'])('%s is too old', (version) => {
   expect(lackOfNode(version)).toBe(
-    `Corral needs Node 20.19 or later, and this is ${version} (${process.execPath}): install ` + 'a newer version, or put its directory first on PATH',
+    `Corral needs Node 20.19 or later, and this is ${version} (${process.execPath}): install ` +
+      'a newer version, or put its directory first on PATH',
   );
 });

@@ -69,7 +69,8 @@ async function backUpEtcd(options: BackupOptions): Promise<BackupResult> {
   const claim = await holdDataDir(target);
   const identity = await createFromEtcd(target, data, naming).finally(() => claim.release());
   logger.info(
-    `backed up the data of a real ${nameOf(data)}: to start from the backup, use ` + '--force-new-cluster',
+    `backed up the data of a real ${nameOf(data)}: to start from the backup, use ` +
+      '--force-new-cluster',
     {
       from: from.dataDir,
       to: to.dataDir,
@@ -112,7 +113,8 @@ function refuseFull(dataDir: string): void {
   if (content === 'empty') return;
   throw new DiskError(
     'E_DATA_DIR_ACCESS',
-    `cannot back up to ${dataDir}: it already contains the data of a ${content}. Specify ` + 'a new directory',
+    `cannot back up to ${dataDir}: it already contains the data of a ${content}. Specify ` +
+      'a new directory',
     { details: { path: dataDir } },
   );
 }

@@ -27,7 +27,8 @@ export async function forceNewCluster(
   const runs = appended.length === 0 ? [] : [appended];
   await storage.save({ runs, hardState, installed: undefined });
   logger.warn(
-    'forced a new cluster with only this member; remove -force-new-cluster before the ' + 'next start',
+    'forced a new cluster with only this member; remove -force-new-cluster before the ' +
+      'next start',
     {
       memberId: recovered.identity.memberId,
       removed: appended.map(({ change }) => change).flatMap(removedBy),

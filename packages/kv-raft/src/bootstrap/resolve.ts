@@ -46,7 +46,8 @@ export async function resolveBootstrap(
   if (config.discoveryFallback === 'exit') {
     throw new BootstrapError(
       'E_DISCOVERY',
-      'failed to join discovery cluster (discovery: cluster is full). The token already ' + 'has all its members: use a new token, or -discovery-fallback=proxy',
+      'failed to join discovery cluster (discovery: cluster is full). The token already ' +
+        'has all its members: use a new token, or -discovery-fallback=proxy',
     );
   }
   logger.info('discovery cluster full, falling back to proxy');
@@ -64,7 +65,8 @@ async function withCluster(options: StartOptions): Promise<ServerConfig> {
   if (config.discoverySrv !== undefined && listed === undefined) {
     throw new BootstrapError(
       'E_DISCOVERY',
-      `error setting up initial cluster: cannot find local etcd member "${name}" in SRV ` + `records: no record resolves to ${advertised.join(', ')}`,
+      `error setting up initial cluster: cannot find local etcd member "${name}" in SRV ` +
+        `records: no record resolves to ${advertised.join(', ')}`,
     );
   }
   const inOrder = (urls: readonly string[]): string => [...urls].sort().join();

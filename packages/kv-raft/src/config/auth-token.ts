@@ -37,8 +37,7 @@ export function readAuthToken(text: string): WebTokenOptions | undefined {
   if (kind === 'simple' || kind === '') return undefined;
   const refuse = (why: string): Refused =>
     new Refused(1, `-auth-token=${text} cannot be used: ${why}`);
-  if (kind !== 'jwt')
-    throw refuse(`unknown token type "${kind ?? ''}". Use simple or jwt`);
+  if (kind !== 'jwt') throw refuse(`unknown token type "${kind ?? ''}". Use simple or jwt`);
   const options = new Map<string, string>();
   for (const word of words) {
     const [, name, value] = /^([^=]+)=([^=]*)$/.exec(word) ?? [];

@@ -69,7 +69,10 @@ function judgeFeatures({ values, given }: Collected): readonly string[] {
   const twice = older.find(({ name }) => asked.has(name));
   if (twice !== undefined) {
     const both = `--${twice.formerly ?? ''} and --feature-gates=${twice.name}`;
-    throw new Refused(1, `cannot specify both flags: ${both} at the same time. Use only --feature-gates`);
+    throw new Refused(
+      1,
+      `cannot specify both flags: ${both} at the same time. Use only --feature-gates`,
+    );
   }
   const isOn = (name: string): boolean =>
     asked.get(name) ??

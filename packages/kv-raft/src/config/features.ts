@@ -14,9 +14,12 @@ export type Feature = {
 };
 
 export const checksItself =
-  'each member verifies the checksums of its own files. To compare members, run etcdctl ' + 'endpoint hashkv';
+  'each member verifies the checksums of its own files. To compare members, run etcdctl ' +
+  'endpoint hashkv';
 const leasesLast = 'a new leader always knows the remaining TTL of each lease';
-const noDatabase = 'Corral has no bbolt database; it keeps keys in memory and persists them in the log and ' + 'snapshots';
+const noDatabase =
+  'Corral has no bbolt database; it keeps keys in memory and persists them in the log and ' +
+  'snapshots';
 
 export const features: readonly Feature[] = [
   {

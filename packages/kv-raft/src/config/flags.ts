@@ -8,15 +8,23 @@ import { serverVersion, v3ServerVersion } from './version.js';
 
 const peers = 'http://localhost:2380';
 const clients = 'http://localhost:2379';
-const noDatabase = { idle: 'Corral has no bbolt database; it keeps keys in memory and persists them in the log and ' + 'snapshots' };
+const noDatabase = {
+  idle:
+    'Corral has no bbolt database; it keeps keys in memory and persists them in the log and ' +
+    'snapshots',
+};
 const noTracing = 'Corral does not support tracing';
 const noV3Discovery = {
-  missing: 'v3 discovery is not supported. Use --discovery or --initial-cluster',
+  missing: 'Corral has no v3 discovery. Use --discovery or --initial-cluster',
 };
-const v3DiscoveryIdle = { idle: 'v3 discovery is not supported' };
+const v3DiscoveryIdle = { idle: 'Corral has no v3 discovery' };
 const needsV3 = { missing: 'use --enable-v3' };
-const notToldApart = { missing: 'Corral does not filter certificates by name or by revocation list' };
-const oneForBoth = { missing: 'use one peer certificate that is valid for both server and client authentication' };
+const notToldApart = {
+  missing: 'Corral does not filter certificates by name or by revocation list',
+};
+const oneForBoth = {
+  missing: 'use one peer certificate that is valid for both server and client authentication',
+};
 const gatewayNeedsNone = { idle: 'the JSON gateway does not need a certificate' };
 const givenUpSooner = { idle: 'an unresponsive member is disconnected after one election timeout' };
 
@@ -57,9 +65,15 @@ const member = group('member', [
   flag('snapshot-count', 'number', '10000', 'number of committed entries between snapshots'),
   flag('heartbeat-interval', 'number', '100', 'milliseconds between heartbeats'),
   flag('election-timeout', 'number', '1000', 'milliseconds without a leader before an election'),
-  flag('initial-election-tick-advance', 'boolean', 'true', 'shorten the first election timeout after startup', {
-    idle: 'the first election always starts without delay',
-  }),
+  flag(
+    'initial-election-tick-advance',
+    'boolean',
+    'true',
+    'shorten the first election timeout after startup',
+    {
+      idle: 'the first election always starts without delay',
+    },
+  ),
   flag('listen-peer-urls', 'urls', peers, 'URLs to listen on for peer traffic'),
   flag('listen-client-urls', 'urls', clients, 'URLs to listen on for client traffic'),
   flag(
@@ -74,11 +88,24 @@ const member = group('member', [
     'quota-backend-bytes',
     'integer',
     '0',
-    'size limit in bytes for keys, values and history; above it, only deletions are ' + 'accepted (0 = 2 GiB, negative = no limit)',
+    'size limit in bytes for keys, values and history; above it, only deletions are ' +
+      'accepted (0 = 2 GiB, negative = no limit)',
   ),
   flag('backend-bbolt-freelist-type', 'text', 'map', 'bbolt freelist type', noDatabase),
-  flag('backend-batch-interval', 'duration', '0s', 'maximum time between database commits', noDatabase),
-  flag('backend-batch-limit', 'number', '0', 'maximum number of operations between database commits', noDatabase),
+  flag(
+    'backend-batch-interval',
+    'duration',
+    '0s',
+    'maximum time between database commits',
+    noDatabase,
+  ),
+  flag(
+    'backend-batch-limit',
+    'number',
+    '0',
+    'maximum number of operations between database commits',
+    noDatabase,
+  ),
   flag('max-txn-ops', 'number', '128', 'maximum number of operations in a transaction'),
   flag('max-request-bytes', 'number', '1572864', 'maximum request size in bytes'),
   flag(
@@ -100,12 +127,24 @@ const member = group('member', [
     'idle time after which the server pings a client (0 = never)',
   ),
   flag('grpc-keepalive-timeout', 'duration', '20s', 'time to wait for the response'),
-  flag('socket-reuse-port', 'boolean', 'false', 'share the listening port with other processes (SO_REUSEPORT)', {
-    missing: 'Corral does not support SO_REUSEPORT',
-  }),
-  flag('socket-reuse-address', 'boolean', 'false', 'reuse an address that was recently released (SO_REUSEADDR)', {
-    idle: 'SO_REUSEADDR is always set',
-  }),
+  flag(
+    'socket-reuse-port',
+    'boolean',
+    'false',
+    'share the listening port with other processes (SO_REUSEPORT)',
+    {
+      missing: 'Corral does not support SO_REUSEPORT',
+    },
+  ),
+  flag(
+    'socket-reuse-address',
+    'boolean',
+    'false',
+    'reuse an address that was recently released (SO_REUSEADDR)',
+    {
+      idle: 'SO_REUSEADDR is always set',
+    },
+  ),
   flag('raft-read-timeout', 'duration', '5s', 'read timeout for peer connections', givenUpSooner),
   flag('raft-write-timeout', 'duration', '5s', 'write timeout for peer connections', givenUpSooner),
 ]);
@@ -118,26 +157,59 @@ const clustering = group('clustering', [
     `default=${peers}`,
     'initial members, as a comma-separated list of NAME=URL',
   ),
-  flag('initial-cluster-state', 'choice', 'new', '"new" to create a cluster, "existing" to join one', {
-    choices: ['new', 'existing'],
-  }),
-  flag('initial-cluster-token', 'text', 'etcd-cluster', 'token that distinguishes this cluster from others during bootstrap'),
+  flag(
+    'initial-cluster-state',
+    'choice',
+    'new',
+    '"new" to create a cluster, "existing" to join one',
+    {
+      choices: ['new', 'existing'],
+    },
+  ),
+  flag(
+    'initial-cluster-token',
+    'text',
+    'etcd-cluster',
+    'token that distinguishes this cluster from others during bootstrap',
+  ),
   flag('advertise-client-urls', 'urls', clients, 'client URLs to advertise to clients'),
   flag('discovery', 'text', '', 'discovery URL'),
-  flag('discovery-fallback', 'choice', 'proxy', 'what to do if the discovered cluster is already full: exit or proxy', {
-    choices: ['proxy', 'exit'],
-  }),
+  flag(
+    'discovery-fallback',
+    'choice',
+    'proxy',
+    'what to do if the discovered cluster is already full: exit or proxy',
+    {
+      choices: ['proxy', 'exit'],
+    },
+  ),
   flag('discovery-proxy', 'text', '', 'HTTP proxy for the discovery service'),
   flag('discovery-token', 'text', '', 'v3 discovery: token of the cluster', noV3Discovery),
-  flag('discovery-endpoints', 'text', '', 'v3 discovery: endpoints of the discovery etcd', noV3Discovery),
+  flag(
+    'discovery-endpoints',
+    'text',
+    '',
+    'v3 discovery: endpoints of the discovery etcd',
+    noV3Discovery,
+  ),
   ...(
     [
       ['dial-timeout', 'duration', '2s', 'v3 discovery: dial timeout'],
       ['request-timeout', 'duration', '5s', 'time to wait for the response'],
       ['keepalive-time', 'duration', '2s', 'v3 discovery: idle time before a keepalive ping'],
-      ['keepalive-timeout', 'duration', '6s', 'v3 discovery: time to wait for the response to a keepalive ping'],
+      [
+        'keepalive-timeout',
+        'duration',
+        '6s',
+        'v3 discovery: time to wait for the response to a keepalive ping',
+      ],
       ['insecure-transport', 'boolean', 'true', 'v3 discovery: connect without TLS'],
-      ['insecure-skip-tls-verify', 'boolean', 'false', 'v3 discovery: do not verify the server certificate'],
+      [
+        'insecure-skip-tls-verify',
+        'boolean',
+        'false',
+        'v3 discovery: do not verify the server certificate',
+      ],
       ['cert', 'text', '', 'v3 discovery: client certificate file'],
       ['key', 'text', '', 'v3 discovery: client key file'],
       ['cacert', 'text', '', 'v3 discovery: CA file for the server certificate'],
@@ -155,7 +227,9 @@ const clustering = group('clustering', [
     'true',
     'reject membership changes that would cause a loss of quorum',
   ),
-  flag('pre-vote', 'boolean', 'true', 'run a pre-vote before each election', { idle: 'pre-vote is always enabled' }),
+  flag('pre-vote', 'boolean', 'true', 'run a pre-vote before each election', {
+    idle: 'pre-vote is always enabled',
+  }),
   flag('auto-compaction-mode', 'choice', 'periodic', 'periodic or revision', {
     choices: ['periodic', 'revision'],
   }),
@@ -163,7 +237,8 @@ const clustering = group('clustering', [
     'auto-compaction-retention',
     'text',
     '0',
-    'history to keep: a number of hours, a duration such as 5m, or a number of revisions ' + '(0 = all)',
+    'history to keep: a number of hours, a duration such as 5m, or a number of revisions ' +
+      '(0 = all)',
   ),
   flag('enable-v2', 'boolean', 'false', 'also serve the v2 API'),
   flag('experimental-enable-v2v3', 'text', '', 'v3 key prefix under which v2 keys are stored', {
@@ -177,24 +252,59 @@ const clustering = group('clustering', [
 const security = group('security', [
   flag('cert-file', 'text', '', 'TLS certificate file for client connections'),
   flag('key-file', 'text', '', 'TLS key file for client connections'),
-  flag('client-cert-file', 'text', '', 'client certificate file for the JSON gateway', gatewayNeedsNone),
+  flag(
+    'client-cert-file',
+    'text',
+    '',
+    'client certificate file for the JSON gateway',
+    gatewayNeedsNone,
+  ),
   flag('client-key-file', 'text', '', 'client key file for the JSON gateway', gatewayNeedsNone),
   flag('client-cert-auth', 'boolean', 'false', 'require client certificates'),
   flag('client-crl-file', 'text', '', 'revocation list for client certificates', notToldApart),
-  flag('client-cert-allowed-hostname', 'text', '', 'host names allowed in client certificates', notToldApart),
+  flag(
+    'client-cert-allowed-hostname',
+    'text',
+    '',
+    'host names allowed in client certificates',
+    notToldApart,
+  ),
   flag('trusted-ca-file', 'text', '', 'CA file for verifying client certificates'),
   flag('auto-tls', 'boolean', 'false', 'generate a self-signed certificate for client connections'),
   flag('peer-cert-file', 'text', '', 'TLS certificate file for peer connections'),
   flag('peer-key-file', 'text', '', 'TLS key file for peer connections'),
-  flag('peer-client-cert-file', 'text', '', 'separate certificate file for outgoing peer connections', oneForBoth),
+  flag(
+    'peer-client-cert-file',
+    'text',
+    '',
+    'separate certificate file for outgoing peer connections',
+    oneForBoth,
+  ),
   flag('peer-client-key-file', 'text', '', 'key file for peer-client-cert-file', oneForBoth),
   flag('peer-client-cert-auth', 'boolean', 'false', 'require client certificates from peers'),
   flag('peer-trusted-ca-file', 'text', '', 'CA file for verifying peer certificates'),
-  flag('peer-auto-tls', 'boolean', 'false', 'generate a self-signed certificate for peer connections'),
+  flag(
+    'peer-auto-tls',
+    'boolean',
+    'false',
+    'generate a self-signed certificate for peer connections',
+  ),
   flag('self-signed-cert-validity', 'number', '1', 'validity of generated certificates, in years'),
   flag('peer-crl-file', 'text', '', 'revocation list for peer certificates', notToldApart),
-  flag('peer-cert-allowed-cn', 'text', '', 'common names allowed in peer certificates', notToldApart),
-  flag('peer-cert-allowed-hostname', 'text', '', 'host names allowed in peer certificates', notToldApart),
+  flag(
+    'peer-cert-allowed-cn',
+    'text',
+    '',
+    'common names allowed in peer certificates',
+    notToldApart,
+  ),
+  flag(
+    'peer-cert-allowed-hostname',
+    'text',
+    '',
+    'host names allowed in peer certificates',
+    notToldApart,
+  ),
   flag('cipher-suites', 'text', '', 'allowed TLS 1.2 cipher suites, by their Go names'),
   flag('tls-min-version', 'choice', 'TLS1.2', 'minimum TLS version', {
     choices: ['TLS1.2', 'TLS1.3'],
@@ -204,7 +314,9 @@ const security = group('security', [
   }),
   flag('cors', 'text', '*', 'comma-separated list of allowed origins'),
   flag('host-whitelist', 'text', '*', 'host names allowed in the Host header of HTTP requests', {
-    missing: 'Corral does not check the Host header. Listen on an address that only your clients ' + 'can reach',
+    missing:
+      'Corral does not check the Host header. Listen on an address that only your clients ' +
+      'can reach',
   }),
 ]);
 
@@ -224,12 +336,22 @@ const monitoring = group('monitoring', [
   flag('metrics', 'choice', 'basic', 'basic, or extensive to include gRPC latency histograms', {
     choices: ['basic', 'extensive'],
   }),
-  flag('listen-metrics-urls', 'text', '', 'additional URLs to listen on, for /metrics and /health only'),
+  flag(
+    'listen-metrics-urls',
+    'text',
+    '',
+    'additional URLs to listen on, for /metrics and /health only',
+  ),
   flag('logger', 'choice', 'zap', 'logger implementation', {
     choices: ['zap', 'capnslog'],
     idle: 'Corral has only one logger, which writes JSON lines',
   }),
-  flag('log-outputs', 'text', 'default', 'where to write the log: a comma-separated list of stderr, stdout and file paths'),
+  flag(
+    'log-outputs',
+    'text',
+    'default',
+    'where to write the log: a comma-separated list of stderr, stdout and file paths',
+  ),
   flag('log-level', 'choice', 'info', 'debug, info, warn or error', {
     choices: ['debug', 'info', 'warn', 'error', 'dpanic', 'panic', 'fatal'],
   }),
@@ -248,16 +370,27 @@ const monitoring = group('monitoring', [
 
 /** Experimental in 3.5, and named so. */
 const newer = group('newer', [
-  flag('feature-gates', 'features', '', `comma-separated list of NAME=true or NAME=false. Names: ${featureNames}`, {
-    check: readFeatures,
-  }),
+  flag(
+    'feature-gates',
+    'features',
+    '',
+    `comma-separated list of NAME=true or NAME=false. Names: ${featureNames}`,
+    {
+      check: readFeatures,
+    },
+  ),
   renamed(
     'watch-progress-notify-interval',
     'duration',
     '10m',
     'interval between progress notifications on idle watches',
   ),
-  renamed('max-learners', 'number', '1', 'maximum number of learners; use the same value on all members'),
+  renamed(
+    'max-learners',
+    'number',
+    '1',
+    'maximum number of learners; use the same value on all members',
+  ),
   ...idle(
     checksItself,
     ['corrupt-check-time', 'duration', '0s', 'interval between corruption checks'],
@@ -265,10 +398,20 @@ const newer = group('newer', [
   ),
   ...idle(
     noDatabase.idle,
-    ['compaction-batch-limit', 'number', '1000', 'maximum number of revisions in a compaction batch'],
+    [
+      'compaction-batch-limit',
+      'number',
+      '1000',
+      'maximum number of revisions in a compaction batch',
+    ],
     ['compaction-sleep-interval', 'duration', '0s', 'pause between compaction batches'],
     ['memory-mlock', 'boolean', 'false', 'lock the database in memory'],
-    ['bootstrap-defrag-threshold-megabytes', 'number', '0', 'defragment at startup if that frees this many megabytes'],
+    [
+      'bootstrap-defrag-threshold-megabytes',
+      'number',
+      '0',
+      'defragment at startup if that frees this many megabytes',
+    ],
   ),
   ...idle('Corral does not support downgrades', [
     'downgrade-check-time',
@@ -301,7 +444,9 @@ const newer = group('newer', [
     'do not verify the names in peer certificates',
     { missing: 'use certificates that include the hosts of the peer URLs' },
   ),
-  renamed('enable-distributed-tracing', 'boolean', 'false', 'enable distributed tracing', { missing: noTracing }),
+  renamed('enable-distributed-tracing', 'boolean', 'false', 'enable distributed tracing', {
+    missing: noTracing,
+  }),
   ...idle(
     noTracing,
     ['distributed-tracing-address', 'text', 'localhost:4317', 'address of the tracing collector'],
@@ -328,9 +473,15 @@ const older = group('older', [
     'etcd 3.4 flag: bbolt freelist type',
     noDatabase,
   ),
-  flag('next-cluster-version-compatible', 'boolean', 'false', 'etcd 3.4 flag: allow a downgrade from 3.5', {
-    idle: 'Corral does not support downgrades',
-  }),
+  flag(
+    'next-cluster-version-compatible',
+    'boolean',
+    'false',
+    'etcd 3.4 flag: allow a downgrade from 3.5',
+    {
+      idle: 'Corral does not support downgrades',
+    },
+  ),
 ]);
 
 const corral = [
@@ -339,32 +490,55 @@ const corral = [
       'initial-data',
       'text',
       '',
-      'backup, data directory or snapshot to initialize a new cluster from; use the same ' + 'data on all members',
+      'backup, data directory or snapshot to initialize a new cluster from; use the same ' +
+        'data on all members',
     ),
     flag(
       'bump-revision',
       'number',
       '0',
-      'number to add to the v3 revision of -initial-data, so that watches from the old ' + 'cluster are canceled',
+      'number to add to the v3 revision of -initial-data, so that watches from the old ' +
+        'cluster are canceled',
     ),
-    flag('quorum-read', 'choice', 'index', 'how quorum reads are served: index (ReadIndex), or log (through a log entry, as in ' + 'etcd 2.3)', {
-      choices: ['index', 'log'],
-    }),
-    flag('failover', 'choice', 'etcd', 'behavior when the leader fails: etcd (requests in flight time out, as in real ' + 'etcd), or quick (they are retried on the new leader)', {
-      choices: failovers,
-    }),
-    flag('disk-reserve', 'number', '4194304', 'bytes of disk space to reserve for use when the disk is full'),
+    flag(
+      'quorum-read',
+      'choice',
+      'index',
+      'how quorum reads are served: index (ReadIndex), or log (through a log entry, as in ' +
+        'etcd 2.3)',
+      {
+        choices: ['index', 'log'],
+      },
+    ),
+    flag(
+      'failover',
+      'choice',
+      'etcd',
+      'behavior when the leader fails: etcd (requests in flight time out, as in real ' +
+        'etcd), or quick (they are retried on the new leader)',
+      {
+        choices: failovers,
+      },
+    ),
+    flag(
+      'disk-reserve',
+      'number',
+      '4194304',
+      'bytes of disk space to reserve for use when the disk is full',
+    ),
     flag(
       'watch-history',
       'number',
       '1000',
-      'number of past events that a v2 watch can start from; raise it if clients watch ' + 'keys that rarely change',
+      'number of past events that a v2 watch can start from; raise it if clients watch ' +
+        'keys that rarely change',
     ),
     flag(
       'strict-requests',
       'boolean',
       'false',
-      'reject v2 requests with unknown parameters or a body that is not form-encoded; ' + 'etcd ignores both',
+      'reject v2 requests with unknown parameters or a body that is not form-encoded; ' +
+        'etcd ignores both',
     ),
     flag(
       'removed-exit-code',
@@ -377,30 +551,53 @@ const corral = [
     'limits',
     (
       [
-        ['head-bytes', 'size of the request line and headers in bytes (status 431 if exceeded; etcd ' + 'allows 1 MiB)'],
+        [
+          'head-bytes',
+          'size of the request line and headers in bytes (status 431 if exceeded; etcd ' +
+            'allows 1 MiB)',
+        ],
         ['url-bytes', 'URL length in bytes (status 414 if exceeded)'],
         ['headers', 'number of headers in a request (status 431 if exceeded)'],
-        ['form-bytes', 'form size in bytes (status 413 if exceeded; etcd allows 10 MiB, and returns 400 ' + 'above that)'],
+        [
+          'form-bytes',
+          'form size in bytes (status 413 if exceeded; etcd allows 10 MiB, and returns 400 ' +
+            'above that)',
+        ],
         ['value-bytes', 'value size in bytes (status 413 if exceeded)'],
         ['key-bytes', 'key length in bytes (status 414 if exceeded)'],
         ['key-depth', 'number of path segments in a key (status 414 if exceeded)'],
         ['nodes', 'number of nodes in a directory listing (status 413 if exceeded)'],
         ['watches', 'number of open watches on this member (status 503 if exceeded)'],
-        ['connections-per-address', 'number of connections per client address (further ones are closed immediately)'],
+        [
+          'connections-per-address',
+          'number of connections per client address (further ones are closed immediately)',
+        ],
       ] as const
-    ).map(([name, most]) => flag(`limit-${name}`, 'number', '0', `maximum ${most}; 0 = same as etcd`)),
+    ).map(([name, most]) =>
+      flag(`limit-${name}`, 'number', '0', `maximum ${most}; 0 = same as etcd`),
+    ),
   ),
 ];
 
 const last = [
   ...group('unsafe', [
-    flag('force-new-cluster', 'boolean', 'false', 'create a one-member cluster from the existing data'),
+    flag(
+      'force-new-cluster',
+      'boolean',
+      'false',
+      'create a one-member cluster from the existing data',
+    ),
     flag('unsafe-no-fsync', 'boolean', 'false', 'do not call fsync', {
       idle: 'acknowledged writes are always synced to disk',
     }),
   ]),
   ...group('file', [
-    flag('config-file', 'text', '', 'YAML configuration file; if set, all other flags and environment variables are ignored'),
+    flag(
+      'config-file',
+      'text',
+      '',
+      'YAML configuration file; if set, all other flags and environment variables are ignored',
+    ),
   ]),
   ...group('version', [flag('version', 'boolean', 'false', 'print the version and exit')]),
 ];
@@ -456,7 +653,9 @@ const differing: Readonly<Record<string, Partial<Described>>> = {
   'advertise-client-urls': { fallback: oldClients },
   'discovery-fallback': { choices: ['exit', 'proxy'] },
   debug: { help: 'log at debug level' },
-  'log-package-levels': { help: 'log level for each package, such as etcdserver=WARNING,rafthttp=DEBUG' },
+  'log-package-levels': {
+    help: 'log level for each package, such as etcdserver=WARNING,rafthttp=DEBUG',
+  },
 };
 
 /** The defaults of etcd 2.3 that `--defaults=3.6` replaces. */
@@ -500,7 +699,13 @@ const etcd2Flags = [
   ...group('experimental', [
     flag('experimental-v3demo', 'boolean', 'false', 'enable the v3 demo API', needsV3),
     flag('experimental-gRPC-addr', 'text', '127.0.0.1:2378', 'address of the v3 demo API', needsV3),
-    flag('experimental-auto-compaction-retention', 'number', '0', 'hours of v3 history to keep', needsV3),
+    flag(
+      'experimental-auto-compaction-retention',
+      'number',
+      '0',
+      'hours of v3 history to keep',
+      needsV3,
+    ),
   ]),
   ...group('corral', [
     flag(
@@ -513,7 +718,8 @@ const etcd2Flags = [
       'defaults',
       'choice',
       '2.3',
-      'etcd version whose defaults apply: 2.3 or 3.6. With 3.6, strict-reconfig-check is ' + 'on, and the member serves clients only after it has first reached a quorum',
+      'etcd version whose defaults apply: 2.3 or 3.6. With 3.6, strict-reconfig-check is ' +
+        'on, and the member serves clients only after it has first reached a quorum',
       { choices: ['2.3', '3.6'] },
     ),
   ]),
@@ -547,7 +753,9 @@ export const etcd2WithV3: Program = {
     ...etcd.flags
       .filter(({ name, missing }) => !isOfEtcd2.has(name) && missing === undefined)
       .map((one) =>
-        one.name === 'enable-v2' ? { ...one, fallback: 'true', idle: 'etcd2 always serves the v2 API' } : one,
+        one.name === 'enable-v2'
+          ? { ...one, fallback: 'true', idle: 'etcd2 always serves the v2 API' }
+          : one,
       ),
   ],
 };

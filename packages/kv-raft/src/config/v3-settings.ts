@@ -85,7 +85,8 @@ function readCompaction(mode: string, text: string): AutoCompaction | undefined 
   if (mode === 'revision' && whole !== undefined) return { mode, revisions: whole };
   const periodMs = whole === undefined ? parseGoDuration(text) : whole * 3_600_000;
   if (mode === 'revision' || periodMs === undefined || periodMs < 0) {
-    const wanted = mode === 'revision' ? 'a number of revisions' : 'a number of hours, or a duration such as 5m';
+    const wanted =
+      mode === 'revision' ? 'a number of revisions' : 'a number of hours, or a duration such as 5m';
     throw new Refused(1, `-auto-compaction-retention=${text} is invalid: use ${wanted}`);
   }
   return periodMs === 0 ? undefined : { mode: 'periodic', periodMs };

@@ -100,7 +100,10 @@ export function lockDataDir(options: DataDirOptions): { release(): void } {
   const { mode } = statSync(dataDir);
   if ((mode & 0o077) !== 0) {
     const found = (mode & 0o777).toString(8);
-    logger.warn('the data directory is accessible to other users; mode 0700 is recommended', { dataDir, mode: found });
+    logger.warn('the data directory is accessible to other users; mode 0700 is recommended', {
+      dataDir,
+      mode: found,
+    });
   }
   try {
     return lockDirectory(dataDir, pid);
@@ -197,7 +200,9 @@ async function refuseOtherLog(fs: DiskFs, folder: string, member: NewMember): Pr
   if (!own || !untouched || entries.lastIndex - entries.baseIndex !== member.entries.length) {
     throw new DiskError(
       'E_WAL_FOREIGN',
-      `the log directory ${folder} contains the log of member ${identity.memberId} of ` + `cluster ${identity.clusterId}, but the data directory contains no member. Restore ` + 'the data directory that belongs to this log, or specify an empty log directory',
+      `the log directory ${folder} contains the log of member ${identity.memberId} of ` +
+        `cluster ${identity.clusterId}, but the data directory contains no member. Restore ` +
+        'the data directory that belongs to this log, or specify an empty log directory',
       { details: { folder } },
     );
   }
@@ -220,7 +225,8 @@ export async function openMember(
     }
     // A start writes, too.
     if (await reserve.release()) continue;
-    if (!isTold) logger.warn('disk is full: the member will start when space is available', { dataDir });
+    if (!isTold)
+      logger.warn('disk is full: the member will start when space is available', { dataDir });
     await clock.sleep(spaceLookMs);
   }
 }
@@ -347,7 +353,9 @@ async function removeUnfinished(fs: DiskFs, folder: string): Promise<void> {
 function snapshotMissing(folder: string, snapFolder: string, replay: Replay): DiskError {
   return new DiskError(
     'E_SNAPSHOT_MISSING',
-    `the log in ${folder} starts at entry ${replay.entries.baseIndex + 1} and no valid ` + `snapshot in ${snapFolder} covers the earlier entries. This member cannot start: ` + `remove it ${beginAnew}`,
+    `the log in ${folder} starts at entry ${replay.entries.baseIndex + 1} and no valid ` +
+      `snapshot in ${snapFolder} covers the earlier entries. This member cannot start: ` +
+      `remove it ${beginAnew}`,
     { details: { folder, snapFolder, baseIndex: replay.entries.baseIndex } },
   );
 }

@@ -20,7 +20,8 @@ export class DiskError extends CodedError<DiskErrorCode> {}
 
 /** The way out for a member whose files cannot be used, behind a subject such as "Remove this member". */
 export const beginAnew =
-  'from the cluster, delete its data directory, and add it again. Copy the directory ' + 'first: it may contain data that no other member has';
+  'from the cluster, delete its data directory, and add it again. Copy the directory ' +
+  'first: it may contain data that no other member has';
 
 export function accessError(what: string, path: string, error: unknown): DiskError {
   return new DiskError(
@@ -33,7 +34,8 @@ export function accessError(what: string, path: string, error: unknown): DiskErr
 export function inUseError(folder: string, who: string, pid: number | undefined): DiskError {
   return new DiskError(
     'E_DATA_DIR_LOCKED',
-    `the data directory ${folder} is in use by ${who}. Stop that process first, or use a ` + 'different data directory for this member',
+    `the data directory ${folder} is in use by ${who}. Stop that process first, or use a ` +
+      'different data directory for this member',
     { details: { folder, pid } },
   );
 }
@@ -41,7 +43,9 @@ export function inUseError(folder: string, who: string, pid: number | undefined)
 export function takenOverError(folder: string): DiskError {
   return new DiskError(
     'E_DATA_DIR_LOCKED',
-    `this process no longer holds the lock on the data directory ${folder}: it was ` + 'unresponsive for so long that another process took over the directory. Exiting, so ' + 'that only one process writes there',
+    `this process no longer holds the lock on the data directory ${folder}: it was ` +
+      'unresponsive for so long that another process took over the directory. Exiting, so ' +
+      'that only one process writes there',
     { details: { folder } },
   );
 }

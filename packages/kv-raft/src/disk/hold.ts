@@ -28,7 +28,8 @@ export async function holdDataDir(options: DataDirOptions, onLost?: OnLost): Pro
       if (!isFull || inspectDataDir(dataDir).content !== 'member') throw error;
     }
     if (await makeRoom(options)) continue;
-    if (!isTold) logger.warn('disk is full: the member will start when space is available', { dataDir });
+    if (!isTold)
+      logger.warn('disk is full: the member will start when space is available', { dataDir });
     await clock.sleep(spaceLookMs);
   }
 }

@@ -28,7 +28,9 @@ export async function readMember(
       if (snapshot === undefined && replay.entries.baseIndex > 0) {
         throw new DiskError(
           'E_SNAPSHOT_MISSING',
-          `the log in ${walFolder} starts at entry ${replay.entries.baseIndex + 1} and ` + `no valid snapshot in ${snapFolder} covers the earlier entries. Back up ` + 'another member',
+          `the log in ${walFolder} starts at entry ${replay.entries.baseIndex + 1} and ` +
+            `no valid snapshot in ${snapFolder} covers the earlier entries. Back up ` +
+            'another member',
         );
       }
       return { hardState: replay.hardState, snapshot, entries: replay.entries.after(0) };
@@ -39,7 +41,9 @@ export async function readMember(
         systemErrorCode(error) === 'ENOENT' ? 'it contains no member' : 'it is not readable';
       throw new DiskError(
         'E_DATA_DIR_ACCESS',
-        `cannot back up ${from.dataDir}: ${what} (${errorMessage(error)}). Pass the data ` + 'directory of a member with --data-dir, and use --wal-dir if its log is stored ' + 'elsewhere',
+        `cannot back up ${from.dataDir}: ${what} (${errorMessage(error)}). Pass the data ` +
+          'directory of a member with --data-dir, and use --wal-dir if its log is stored ' +
+          'elsewhere',
         { cause: error, details: { path: from.dataDir } },
       );
     }

@@ -114,7 +114,9 @@ function refuseForeign(path: string, found: Identity, before: Identity): void {
   if (found.clusterId === before.clusterId && found.memberId === before.memberId) return;
   throw new DiskError(
     'E_WAL_FOREIGN',
-    `${path} belongs to member ${found.memberId} of cluster ${found.clusterId}, but the ` + `earlier segments belong to member ${before.memberId} of cluster ` + `${before.clusterId}. Restore the correct files`,
+    `${path} belongs to member ${found.memberId} of cluster ${found.clusterId}, but the ` +
+      `earlier segments belong to member ${before.memberId} of cluster ` +
+      `${before.clusterId}. Restore the correct files`,
   );
 }
 
@@ -129,7 +131,9 @@ async function listSegments(fs: ReadingFs, folder: string): Promise<SegmentInfo[
     if (before === undefined || segment.number === before.number + 1) continue;
     throw new DiskError(
       'E_WAL_DAMAGED',
-      `a segment is missing in ${folder} between ${before.name} and ${segment.name}. ` + 'Entries that this member acknowledged may be lost, so it cannot start. Restore ' + `the file, or remove this member ${beginAnew}`,
+      `a segment is missing in ${folder} between ${before.name} and ${segment.name}. ` +
+        'Entries that this member acknowledged may be lost, so it cannot start. Restore ' +
+        `the file, or remove this member ${beginAnew}`,
     );
   }
   return segments;
@@ -163,7 +167,12 @@ function tornTail(end: SegmentEnd, { bytes, used }: FileContent, state: State): 
   const isClean = used <= offset;
   // Its size was durable before it got its name. Where no zeros are left, records may be missing.
   if (bytes.length < segmentBytes && (!isClean || bytes.length < offset + recordBeginBytes)) {
-    throw damage(path, offset, state, `it is truncated: its original size was ${segmentBytes} bytes`);
+    throw damage(
+      path,
+      offset,
+      state,
+      `it is truncated: its original size was ${segmentBytes} bytes`,
+    );
   }
   if (isClean) return undefined;
   if (readRecord(bytes, offset) !== undefined) {
@@ -230,7 +239,9 @@ function damage(
   const last = state.entries.lastIndex;
   return new DiskError(
     'E_WAL_DAMAGED',
-    `${path} is damaged at offset ${offset}: ${why}. Entries up to ${last} are readable; ` + 'later entries that this member acknowledged may be lost, so it cannot start. Remove ' + 'this member ' +
+    `${path} is damaged at offset ${offset}: ${why}. Entries up to ${last} are readable; ` +
+      'later entries that this member acknowledged may be lost, so it cannot start. Remove ' +
+      'this member ' +
       beginAnew,
     { cause, details: { path, offset, lastReadableIndex: last } },
   );

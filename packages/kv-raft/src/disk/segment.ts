@@ -66,7 +66,9 @@ export function decodeSegmentHead(bytes: Buffer, path: string): SegmentHead {
   if (format > entryLevel.learners) {
     throw new DiskError(
       'E_WAL_VERSION',
-      `${path} has format ${format}; this server reads formats up to ` + `${entryLevel.learners}. Use the version of Corral that wrote it; the file ` + '"needs-corral-..." in the data directory names that version',
+      `${path} has format ${format}; this server reads formats up to ` +
+        `${entryLevel.learners}. Use the version of Corral that wrote it; the file ` +
+        '"needs-corral-..." in the data directory names that version',
     );
   }
   if (crc32(bytes.subarray(0, 52)) !== bytes.readUInt32BE(52)) {
@@ -88,7 +90,8 @@ export function decodeSegmentHead(bytes: Buffer, path: string): SegmentHead {
 function damaged(path: string, why: string): DiskError {
   return new DiskError(
     'E_WAL_DAMAGED',
-    `${path} is damaged: ${why}. Entries that this member acknowledged may be lost, so ` + `it cannot start. Remove this member ${beginAnew}`,
+    `${path} is damaged: ${why}. Entries that this member acknowledged may be lost, so ` +
+      `it cannot start. Remove this member ${beginAnew}`,
   );
 }
 
@@ -100,7 +103,9 @@ function foreign(path: string, bytes: Buffer): DiskError {
       : 'it is damaged, or was written by another program';
   return new DiskError(
     'E_WAL_DAMAGED',
-    `${path} is not a Corral log: it has no valid segment header (${writer}). Nothing ` + 'was changed. Copy the data directory before you attempt a repair; then start the ' + 'program that wrote it, or use a different data directory for this member',
+    `${path} is not a Corral log: it has no valid segment header (${writer}). Nothing ` +
+      'was changed. Copy the data directory before you attempt a repair; then start the ' +
+      'program that wrote it, or use a different data directory for this member',
     { details: { path } },
   );
 }

@@ -288,7 +288,8 @@ export class Wal {
   #fail(error: unknown): StorageFailure {
     const failure = (this.#failure ??= new StorageFailure(
       'E_STORAGE_FAILED',
-      `writing the log in ${this.#options.folder} failed: ${errorMessage(error)}. The ` + 'server is stopping; start it again after you have fixed the disk problem',
+      `writing the log in ${this.#options.folder} failed: ${errorMessage(error)}. The ` +
+        'server is stopping; start it again after you have fixed the disk problem',
       { cause: error },
     ));
     this.#options.onFailure(failure);

@@ -40,7 +40,8 @@ async function beginWithData(
     (error: unknown) => {
       throw new InitialDataError(
         'E_INITIAL_DATA',
-        `cannot initialize the cluster from ${path}: ${errorMessage(error)}. ` + '-initial-data accepts a backup, the data directory of a member, or a v3 snapshot',
+        `cannot initialize the cluster from ${path}: ${errorMessage(error)}. ` +
+          '-initial-data accepts a backup, the data directory of a member, or a v3 snapshot',
         { cause: error, details: { path } },
       );
     },

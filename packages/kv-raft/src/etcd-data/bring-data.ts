@@ -64,7 +64,10 @@ export async function bringData(path: string, tools: Tools): Promise<BroughtData
     const data = await readInitialData(place, { skipsHash: false, ...tools });
     // The locks of an etcd in a container cannot be seen.
     if (isOfEtcd && lastChange(place) !== before) {
-      throw new EtcdDataError('E_ETCD_RUNNING', `${path} changed while it was being read: a real etcd is using it`);
+      throw new EtcdDataError(
+        'E_ETCD_RUNNING',
+        `${path} changed while it was being read: a real etcd is using it`,
+      );
     }
     return {
       facts: factsOf(data, alarmsIn(place)),

@@ -43,8 +43,7 @@ export async function findData(path: string, work: string): Promise<string> {
   } catch (error) {
     if (error instanceof EtcdDataError) throw error;
     if (systemErrorCode(error) === 'ENOENT') throw noData(`${path} does not exist`, path);
-    const why =
-      systemErrorCode(error) === 'EACCES' ? 'permission denied' : errorMessage(error);
+    const why = systemErrorCode(error) === 'EACCES' ? 'permission denied' : errorMessage(error);
     throw new EtcdDataError('E_ETCD_ACCESS', `${path} cannot be read: ${why}`, {
       cause: error,
       details: { path },
@@ -79,7 +78,10 @@ async function decompress(path: string, to: string): Promise<void> {
 }
 
 /** Stops as soon as the stream cannot be a snapshot: a small gzip file can fill a disk. */
-async function* checkedSnapshot(path: string, chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+async function* checkedSnapshot(
+  path: string,
+  chunks: AsyncIterable<Buffer>,
+): AsyncGenerator<Buffer> {
   let start = Buffer.alloc(0);
   let declaredMebibytes: number | undefined;
   let size = 0;
@@ -146,7 +148,11 @@ function findFolder(path: string, work: string): string {
   const below = names.filter((name) => existsSync(join(path, name, 'member')));
   if (below.length > 0) {
     const found = below.map((name) => join(path, name));
-    throw noData(`${path} contains the data directories of members: specify one of them`, path, found);
+    throw noData(
+      `${path} contains the data directories of members: specify one of them`,
+      path,
+      found,
+    );
   }
   const why = names.includes('proxy')
     ? 'is the data directory of a proxy, which has no keys'

@@ -65,7 +65,10 @@ export async function readEtcdLog(folder: string, after: number): Promise<EtcdLo
   }
   const { metadata, hardState, entries } = state;
   if (metadata === undefined) {
-    throw new EtcdDataError('E_ETCD_DAMAGED', `the log in ${folder} has no member metadata${advice}`);
+    throw new EtcdDataError(
+      'E_ETCD_DAMAGED',
+      `the log in ${folder} has no member metadata${advice}`,
+    );
   }
   const commit = hardState?.commit ?? 0;
   const last = entries.at(-1)?.index ?? after;
@@ -102,9 +105,13 @@ async function segmentsFrom(folder: string, after: number): Promise<readonly Seg
   );
   if (from >= 0 && hole < 0) return segments;
   const where = from < 0 ? `after entry ${after}` : `before ${segments[hole]?.name ?? ''}`;
-  throw new EtcdDataError('E_ETCD_DAMAGED', `a log file is missing in ${folder} ${where}${advice}`, {
-    details: { isStartMissing: from < 0 },
-  });
+  throw new EtcdDataError(
+    'E_ETCD_DAMAGED',
+    `a log file is missing in ${folder} ${where}${advice}`,
+    {
+      details: { isStartMissing: from < 0 },
+    },
+  );
 }
 
 async function readLogFile(path: string): Promise<Buffer> {
@@ -159,7 +166,8 @@ function applyRecord(record: Buffer, state: State): void {
   const { type, crc: wanted } = recordHead.decode(record);
   if (type === recordType.crc) {
     // Begins each segment, with the checksum that the one before ended with.
-    if (state.crc !== 0 && wanted !== state.crc) throw new Error('it does not continue the previous log file');
+    if (state.crc !== 0 && wanted !== state.crc)
+      throw new Error('it does not continue the previous log file');
     state.crc = wanted;
     return;
   }

@@ -18,7 +18,9 @@ import type { EtcdData } from './state.js';
 export function elsewhere({ dataDir, walDir }: MemberFolders): string {
   const wal = walDir === undefined ? '' : ` --wal-dir ${walDir}`;
   return (
-    `copy it to another location: run "etcd2 backup --data-dir ${dataDir}${wal} ` + '--backup-dir DIR", then start with --data-dir DIR, and add --force-new-cluster for ' + 'the first start only'
+    `copy it to another location: run "etcd2 backup --data-dir ${dataDir}${wal} ` +
+    '--backup-dir DIR", then start with --data-dir DIR, and add --force-new-cluster for ' +
+    'the first start only'
   );
 }
 
@@ -29,7 +31,9 @@ export function refuseOtherDisk(folders: MemberFolders): void {
     if (statSync(path).dev === statSync(dirname(resolve(path))).dev) continue;
     throw new EtcdDataError(
       'E_ETCD_PLACE',
-      `${path} contains data of a real etcd, which would be imported into ` + `${resolve(path)}.corral, but that path is on another file system. To migrate the ` + `data, ${elsewhere(folders)}`,
+      `${path} contains data of a real etcd, which would be imported into ` +
+        `${resolve(path)}.corral, but that path is on another file system. To migrate the ` +
+        `data, ${elsewhere(folders)}`,
       { details: { path } },
     );
   }
@@ -40,7 +44,8 @@ export function refuseRunning(folders: MemberFolders): void {
   if (!isInUse(memberFolders(folders).wal)) return;
   throw new EtcdDataError(
     'E_ETCD_RUNNING',
-    `a real etcd is using ${folders.dataDir}: its log is locked. Stop it first; its data ` + 'will not be modified',
+    `a real etcd is using ${folders.dataDir}: its log is locked. Stop it first; its data ` +
+      'will not be modified',
     { details: { dataDir: folders.dataDir } },
   );
 }
@@ -66,7 +71,11 @@ export function refuseMembers(dataDir: string, data: EtcdData): void {
   });
   throw new EtcdDataError(
     'E_ETCD_MEMBERS',
-    `${dataDir} belongs to one of ${data.members.length} members of ${etcd}, and each ` + `member would create a separate cluster. To migrate, stop all members, and ${once} ` + 'on the directory of a member that was up to date. Then, for each other member, run ' + `${commands.join(' or ')} and start the member with a new data directory and the ` + 'settings that the command prints',
+    `${dataDir} belongs to one of ${data.members.length} members of ${etcd}, and each ` +
+      `member would create a separate cluster. To migrate, stop all members, and ${once} ` +
+      'on the directory of a member that was up to date. Then, for each other member, run ' +
+      `${commands.join(' or ')} and start the member with a new data directory and the ` +
+      'settings that the command prints',
     { details: { dataDir, members: data.members.length } },
   );
 }
@@ -102,13 +111,18 @@ export async function refuseChanged(
     // The original may go once its data is here.
     if (systemErrorCode(error) === 'ENOENT') return;
     logger.warn(
-      `cannot determine whether a real etcd wrote to ${from.dataDir} after its data was ` + `imported into ${dataDir}, which this member uses: ` + `${reasonOf(error).replace(advice, '')}. If it did, this member does not have ` + 'those writes',
+      `cannot determine whether a real etcd wrote to ${from.dataDir} after its data was ` +
+        `imported into ${dataDir}, which this member uses: ` +
+        `${reasonOf(error).replace(advice, '')}. If it did, this member does not have ` +
+        'those writes',
     );
   }
   if (change === undefined) return;
   throw new EtcdDataError(
     'E_ETCD_CHANGED',
-    `${from.dataDir} contains ${change} that are not in ${dataDir}, where its data was ` + `imported earlier. To continue without them, start with --data-dir ${dataDir}. To ` + `import the data again and include them, move ${dataDir} away`,
+    `${from.dataDir} contains ${change} that are not in ${dataDir}, where its data was ` +
+      `imported earlier. To continue without them, start with --data-dir ${dataDir}. To ` +
+      `import the data again and include them, move ${dataDir} away`,
     { details: { dataDir: from.dataDir } },
   );
 }

@@ -60,7 +60,10 @@ export function readEtcdRequest(data: Buffer): EtcdRequest {
     (field) => !knownFields.some(([first, last]) => field >= first && field <= last),
   );
   if (newer !== undefined) {
-    throw new EtcdDataError('E_ETCD_VERSION', `it contains requests from a newer version of etcd (${newer})`);
+    throw new EtcdDataError(
+      'E_ETCD_VERSION',
+      `it contains requests from a newer version of etcd (${newer})`,
+    );
   }
   return clusterCommand(parts) ?? { kind: 'v3' };
 }

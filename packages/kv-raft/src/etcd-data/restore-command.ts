@@ -89,5 +89,6 @@ function problemOfBump(text: string, isCompacted: boolean): string | undefined {
   if (Number(text) > 0 === isCompacted) return undefined;
   return isCompacted
     ? `--${compacted} needs --${bump} N: the number to add to the revision, such as 1000000000`
-    : `--${bump} needs --${compacted}: watches from the old cluster are canceled only if ` + 'the earlier revisions are compacted';
+    : `--${bump} needs --${compacted}: watches from the old cluster are canceled only if ` +
+        'the earlier revisions are compacted';
 }

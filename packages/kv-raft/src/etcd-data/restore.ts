@@ -83,7 +83,9 @@ function refuseWithoutHash(path: string): void {
   if (found.isDirectory() || found.size % sectorBytes === hashBytes) return;
   throw new EtcdDataError(
     'E_ETCD_DAMAGED',
-    `snapshot missing hash but --skip-hash-check=false: ${path} is truncated or is not a ` + 'snapshot. The database in a data directory (member/snap/db) has no hash: to restore ' + 'that file, add --skip-hash-check',
+    `snapshot missing hash but --skip-hash-check=false: ${path} is truncated or is not a ` +
+      'snapshot. The database in a data directory (member/snap/db) has no hash: to restore ' +
+      'that file, add --skip-hash-check',
     { details: { path } },
   );
 }

@@ -99,7 +99,10 @@ export class EtcdState {
         apply(type === changeType.add ? 'add' : 'addLearner', peerUrls);
       }
     } else {
-      throw new EtcdDataError('E_ETCD_VERSION', `it is a membership change of the unknown type ${type}`);
+      throw new EtcdDataError(
+        'E_ETCD_VERSION',
+        `it is a membership change of the unknown type ${type}`,
+      );
     }
   }
 }
@@ -173,7 +176,10 @@ async function readFiles(
     throw stored.includes(`${newest.major}.${newest.minor}`) ? withUpgradeHint(error) : error;
   });
   if (log.torn !== undefined) {
-    logger.warn('skipped a record that was truncated by a crash; it was never acknowledged', log.torn);
+    logger.warn(
+      'skipped a record that was truncated by a crash; it was never acknowledged',
+      log.torn,
+    );
   }
   const state = new EtcdState();
   if (snapshot !== undefined) state.store.load(snapshot.content);
@@ -186,7 +192,9 @@ async function readFiles(
   const hasV3 = state.v3Requests > 0 || hasV3Keys(database);
   if (hasV3 && readV3 === undefined) {
     logger.warn(
-      `${folders.dataDir} also contains v3 keys, which are not imported: read them with ` + 'the etcdctl of that etcd (ETCDCTL_API=3 etcdctl get --prefix ""), or start with ' + '--enable-v3',
+      `${folders.dataDir} also contains v3 keys, which are not imported: read them with ` +
+        'the etcdctl of that etcd (ETCDCTL_API=3 etcdctl get --prefix ""), or start with ' +
+        '--enable-v3',
     );
   }
   return {
@@ -234,7 +242,9 @@ export function hasV3Keys(path: string): boolean {
 function versionsIn(path: string): readonly string[] {
   try {
     using database = new DatabaseReader(path, { skipsHash: true });
-    return [database.storageVersion(), database.clusterVersion()].flatMap((one) => releaseOf(one) ?? []);
+    return [database.storageVersion(), database.clusterVersion()].flatMap(
+      (one) => releaseOf(one) ?? [],
+    );
   } catch {
     return [];
   }
@@ -254,7 +264,8 @@ function refuseNewer({ dataDir }: EtcdFolders, version: string | undefined): voi
   if (major < newest.major || (major === newest.major && minor <= newest.minor)) return;
   throw new EtcdDataError(
     'E_ETCD_VERSION',
-    `${dataDir} was written by etcd ${major}.${minor}, which is too new: Corral reads ` + `the data directories of etcd 2.0 to ${newest.major}.${newest.minor}${throughApi}`,
+    `${dataDir} was written by etcd ${major}.${minor}, which is too new: Corral reads ` +
+      `the data directories of etcd 2.0 to ${newest.major}.${newest.minor}${throughApi}`,
   );
 }
 

@@ -37,7 +37,8 @@ export async function takeOver(options: StartOptions): Promise<MemberFolders> {
     const isLeft = config.enableV3 && note?.hasV3 !== true;
     if (isLeft && hasV3Keys(join(memberFolders(config).snap, 'db'))) {
       logger.warn(
-        `${dataDir} was created without the v3 keys in ${config.dataDir}. To import them ` + `as well, move ${dataDir} away; this discards everything that was written to it`,
+        `${dataDir} was created without the v3 keys in ${config.dataDir}. To import them ` +
+          `as well, move ${dataDir} away; this discards everything that was written to it`,
       );
     }
     logger.info(`using ${dataDir}, which was imported from the etcd data in ${config.dataDir}`);
@@ -48,7 +49,9 @@ export async function takeOver(options: StartOptions): Promise<MemberFolders> {
   if (!config.forceNewCluster) refuseMembers(config.dataDir, data);
   await create(options, folders, data);
   logger.info(
-    `imported the keys, users and roles of a real ${nameOf(data)} from ` + `${config.dataDir}, which was not modified. This member uses ${dataDir}, as a ` + 'one-member cluster. Add other members with "etcdctl member add"',
+    `imported the keys, users and roles of a real ${nameOf(data)} from ` +
+      `${config.dataDir}, which was not modified. This member uses ${dataDir}, as a ` +
+      'one-member cluster. Add other members with "etcdctl member add"',
     { dataDir, entries: data.index, keptUncommitted: data.keptUncommitted },
   );
   return folders;
@@ -78,7 +81,9 @@ async function create(options: StartOptions, to: MemberFolders, data: EtcdData):
     if (lock !== undefined) rmSync(join(dataDir, 'member.tmp'), { recursive: true, force: true });
     throw new EtcdDataError(
       'E_ETCD_PLACE',
-      `cannot import the data of a real ${nameOf(data)} from ${config.dataDir}, which ` + `was not modified: ${errorMessage(error)}. Free up space there, or ` + `${elsewhere(config)}`,
+      `cannot import the data of a real ${nameOf(data)} from ${config.dataDir}, which ` +
+        `was not modified: ${errorMessage(error)}. Free up space there, or ` +
+        `${elsewhere(config)}`,
       { cause: error, details: { dataDir } },
     );
   } finally {

@@ -65,7 +65,9 @@ export function readV3Data(
       const where = path.replace(/\/member\/snap\/db$/, '');
       throw new EtcdDataError(
         'E_ETCD_DAMAGED',
-        `the user ${command.user} was added just before the etcd in ${where} was killed, ` + 'so the password hash was not saved. Start that etcd once more and stop it with ' + 'SIGTERM',
+        `the user ${command.user} was added just before the etcd in ${where} was killed, ` +
+          'so the password hash was not saved. Start that etcd once more and stop it with ' +
+          'SIGTERM',
       );
     }
     const encoded = encodeRequest(nobodyAsks, { kind: 'v3', ...command.asked });

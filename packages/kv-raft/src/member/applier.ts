@@ -209,5 +209,8 @@ export class Applier {
 
 /** The cure is the same whatever it is found in. */
 function unknownData(what: string): SnapshotContentError {
-  return new SnapshotContentError('E_SNAPSHOT_CONTENT', `${what}: start a version that serves that API`);
+  return new SnapshotContentError(
+    'E_SNAPSHOT_CONTENT',
+    `${what}: start a version that serves that API`,
+  );
 }

@@ -108,14 +108,18 @@ export function whyUnhealthy(
     // A learner shall vote one day. One member alone may always get a second.
     const quorum = Math.floor((voters.length + 1) / 2) + 1;
     if (voters.length === 1 || here >= quorum) return undefined;
-    return unhealthy(`members connected for five seconds: ${here}, needed to add a member: ${quorum}`);
+    return unhealthy(
+      `members connected for five seconds: ${here}, needed to add a member: ${quorum}`,
+    );
   }
   if (kind !== 'remove' || members.get(id)?.isLearner === true) return undefined;
   // The majority that works now does not need one that is gone.
   if (id !== self && heldMs(id) === undefined) return undefined;
   const quorum = Math.floor((voters.length - 1) / 2) + 1;
   if (here - 1 >= quorum) return undefined;
-  return unhealthy(`members connected for five seconds after the removal: ${here - 1}, needed: ${quorum}`);
+  return unhealthy(
+    `members connected for five seconds after the removal: ${here - 1}, needed: ${quorum}`,
+  );
 }
 
 function isLearner(member: Member): boolean {

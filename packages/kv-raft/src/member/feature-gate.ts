@@ -23,7 +23,8 @@ export type FeatureGateOptions = {
 /** By the first text another member recognises the refusal of a command. */
 const refusalBegins = {
   [entryLevel.v3]: 'the v3 API begins when all members serve it; not yet: ',
-  [entryLevel.learners]: 'learners can be added once all members support them; not yet supported by: ',
+  [entryLevel.learners]:
+    'learners can be added once all members support them; not yet supported by: ',
 } as const;
 
 type GatedLevel = keyof typeof refusalBegins;

@@ -129,7 +129,9 @@ export class Housekeeping {
       const shared = clientUrls.filter((url) => other.clientUrls.includes(url));
       if (other.id === memberId || shared.length === 0) continue;
       this.#member.logger.warn(
-        'another member advertises the same client URLs; set a different ' + '-advertise-client-urls on each member, unless these URLs belong to a load ' + 'balancer',
+        'another member advertises the same client URLs; set a different ' +
+          '-advertise-client-urls on each member, unless these URLs belong to a load ' +
+          'balancer',
         { member: other.id, urls: shared },
       );
     }

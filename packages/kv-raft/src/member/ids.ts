@@ -52,6 +52,8 @@ export function compareIds(a: string, b: string): number {
 export function bootstrappedBefore(memberId: NodeId): LostDataError {
   return new LostDataError(
     'E_BOOTSTRAPPED_BEFORE',
-    `member ${memberId} has already been bootstrapped, and its data is gone, so it must ` + `rejoin as a new member: run etcdctl member remove ${memberId} and etcdctl member ` + 'add, then start it with an empty data directory and --initial-cluster-state existing',
+    `member ${memberId} has already been bootstrapped, and its data is gone, so it must ` +
+      `rejoin as a new member: run etcdctl member remove ${memberId} and etcdctl member ` +
+      'add, then start it with an empty data directory and --initial-cluster-state existing',
   );
 }

@@ -274,7 +274,8 @@ export class MemberChanges {
       if (core.voters.has(node) || core.learners.has(node) || !connected(node)) continue;
       const context = encodeChangeContext({ peerUrls, session: 0, sequence: 0 });
       const { ok } = core.proposeMembership({ kind: 'add', node, context });
-      if (ok) logger.info('a new member is connected and now counts toward the quorum', { member: node });
+      if (ok)
+        logger.info('a new member is connected and now counts toward the quorum', { member: node });
     }
   }
 

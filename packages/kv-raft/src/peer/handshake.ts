@@ -71,7 +71,9 @@ export function dialPeer(options: {
     };
     socket.on(upEvent, () => {
       timer.cancel();
-      timer = options.clock.setTimer(answerTimeoutMs, () => settle(failed('no response to the handshake')));
+      timer = options.clock.setTimer(answerTimeoutMs, () =>
+        settle(failed('no response to the handshake')),
+      );
       greetedAt = options.clock.wallTime();
       const { type, parts } = encodeJson(frameType.hello, options.hello());
       socket.write(Buffer.concat([magic, frameHead(type, parts), ...parts]));
@@ -81,7 +83,9 @@ export function dialPeer(options: {
       const reset = systemErrorCode(error) === 'ECONNRESET';
       settle(nobody ? { kind: 'nobody' } : { ...failed(error.message), beforeHello: reset });
     });
-    socket.on('close', () => settle({ ...failed('closed before the handshake'), beforeHello: true }));
+    socket.on('close', () =>
+      settle({ ...failed('closed before the handshake'), beforeHello: true }),
+    );
     readAnswer(socket, options.levelMin, settle, (wallTime) => {
       return Math.max(0, greetedAt - wallTime, wallTime - options.clock.wallTime());
     });

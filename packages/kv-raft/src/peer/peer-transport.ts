@@ -152,7 +152,8 @@ export class PeerTransport implements Transport {
 
   async close(): Promise<void> {
     this.#closed = true;
-    for (const abort of this.#snapshotsOut.values()) abort.abort(new Error('this server is shutting down'));
+    for (const abort of this.#snapshotsOut.values())
+      abort.abort(new Error('this server is shutting down'));
     for (const peer of this.#peers.values()) peer.close();
     this.#connections.destroy();
     await Promise.all(

@@ -169,7 +169,9 @@ describe('a backup is refused', () => {
 
     await expect(done).rejects.toMatchObject({
       code: 'E_DATA_DIR_ACCESS',
-      message: `cannot back up to ${to.dataDir}: it already contains the data of a member. Specify a ` + 'new directory',
+      message:
+        `cannot back up to ${to.dataDir}: it already contains the data of a member. Specify a ` +
+        'new directory',
     });
     expect(await realDiskFs.list(to.dataDir)).toEqual(['member']);
   });

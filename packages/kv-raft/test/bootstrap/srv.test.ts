@@ -121,7 +121,11 @@ describe('the cluster that SRV records name', () => {
     await expect(attempt).rejects.toMatchObject({
       code: 'E_DISCOVERY',
       message:
-        'error setting up initial cluster: error querying DNS SRV records for ' + '_etcd-server-ssl querySrv ENOTFOUND _etcd-server-ssl._tcp.example.com, error ' + 'querying DNS SRV records for _etcd-server querySrv ENOTFOUND ' + '_etcd-server._tcp.example.com. Publish one of these SRV records for example.com, or ' + 'list the members with -initial-cluster',
+        'error setting up initial cluster: error querying DNS SRV records for ' +
+        '_etcd-server-ssl querySrv ENOTFOUND _etcd-server-ssl._tcp.example.com, error ' +
+        'querying DNS SRV records for _etcd-server querySrv ENOTFOUND ' +
+        '_etcd-server._tcp.example.com. Publish one of these SRV records for example.com, or ' +
+        'list the members with -initial-cluster',
     });
   });
 
@@ -228,7 +232,8 @@ describe('-discovery-srv', () => {
     await expect(attempt).rejects.toMatchObject({
       code: 'E_DISCOVERY',
       message:
-        'error setting up initial cluster: cannot find local etcd member "a" in SRV records: ' + 'no record resolves to http://10.9.9.9:1',
+        'error setting up initial cluster: cannot find local etcd member "a" in SRV records: ' +
+        'no record resolves to http://10.9.9.9:1',
     });
   });
 

@@ -194,15 +194,18 @@ describe('the command line', () => {
     ],
     [
       ['-addr=nowhere'],
-      'invalid value "nowhere" for flag -addr: bad format in address specification (expected ' + 'ip:port)',
+      'invalid value "nowhere" for flag -addr: bad format in address specification (expected ' +
+        'ip:port)',
     ],
     [
       ['-peer-addr=a.example:1'],
-      'invalid value "a.example:1" for flag -peer-addr: bad IP in address specification ' + '(expected ip:port)',
+      'invalid value "a.example:1" for flag -peer-addr: bad IP in address specification ' +
+        '(expected ip:port)',
     ],
     [
       ['-bind-addr=10.0.0.1:x'],
-      'invalid value "10.0.0.1:x" for flag -bind-addr: strconv.ParseInt: parsing "x": ' + 'invalid syntax (expected ip:port)',
+      'invalid value "10.0.0.1:x" for flag -bind-addr: strconv.ParseInt: parsing "x": ' +
+        'invalid syntax (expected ip:port)',
     ],
   ])('%j ends with 2 and says how to go on', (words, message) => {
     const read = readConfig(words, {});
@@ -244,7 +247,8 @@ describe('the command line', () => {
     ],
     [
       ['-discovery=127.0.0.1:2379/x'],
-      'error verifying flags, -discovery=127.0.0.1:2379/x is not a valid discovery URL: ' + "expected http://HOST[:PORT]/TOKEN, or the same with https. See 'etcd --help'.",
+      'error verifying flags, -discovery=127.0.0.1:2379/x is not a valid discovery URL: ' +
+        "expected http://HOST[:PORT]/TOKEN, or the same with https. See 'etcd --help'.",
     ],
     [
       ['-addr=10.0.0.1:1', '-advertise-client-urls=http://a:1'],
@@ -252,7 +256,8 @@ describe('the command line', () => {
     ],
     [
       ['-watch-history=999'],
-      'error verifying flags, -watch-history[999] must be at least 1000, as in etcd. See ' + "'etcd --help'.",
+      'error verifying flags, -watch-history[999] must be at least 1000, as in etcd. See ' +
+        "'etcd --help'.",
     ],
     [
       ['-removed-exit-code=256'],

@@ -107,7 +107,8 @@ describe('a flag of etcd', () => {
     const words = ['--pre-vote', '--experimental-initial-corrupt-check', '--backend-batch-limit=0'];
 
     expect(config(words).notices).toEqual([
-      '-experimental-initial-corrupt-check=true has no effect: each member verifies the ' + 'checksums of its own files. To compare members, run etcdctl endpoint hashkv',
+      '-experimental-initial-corrupt-check=true has no effect: each member verifies the ' +
+        'checksums of its own files. To compare members, run etcdctl endpoint hashkv',
     ]);
   });
 
@@ -118,7 +119,8 @@ describe('a flag of etcd', () => {
     ];
 
     expect(config(words).notices).toEqual([
-      '--feature-gates=InitialCorruptCheck=true has no effect: each member verifies the ' + 'checksums of its own files. To compare members, run etcdctl endpoint hashkv',
+      '--feature-gates=InitialCorruptCheck=true has no effect: each member verifies the ' +
+        'checksums of its own files. To compare members, run etcdctl endpoint hashkv',
     ]);
     expect(config(['--feature-gates=InitialCorruptCheck=false']).notices).toEqual([]);
   });
@@ -127,7 +129,8 @@ describe('a flag of etcd', () => {
     const { warnings, notices } = config(['--experimental-compaction-batch-limit=5']);
 
     expect(warnings).toContain(
-      '--experimental-compaction-batch-limit is the etcd 3.5 name, and was removed in 3.7: ' + 'use --compaction-batch-limit',
+      '--experimental-compaction-batch-limit is the etcd 3.5 name, and was removed in 3.7: ' +
+        'use --compaction-batch-limit',
     );
     expect(notices).toEqual([expect.stringContaining('-compaction-batch-limit=5 has no effect')]);
   });
@@ -140,7 +143,8 @@ describe('a flag of etcd', () => {
     ],
     [
       ['--experimental-initial-corrupt-check', '--feature-gates=InitialCorruptCheck=true'],
-      'cannot specify both flags: --experimental-initial-corrupt-check and ' + '--feature-gates=InitialCorruptCheck at the same time. Use only --feature-gates',
+      'cannot specify both flags: --experimental-initial-corrupt-check and ' +
+        '--feature-gates=InitialCorruptCheck at the same time. Use only --feature-gates',
     ],
     [
       ['--feature-gates=LeaseCheckpointPersist=true'],
@@ -148,15 +152,17 @@ describe('a flag of etcd', () => {
     ],
     [
       ['--feature-gates=SetMemberLocalAddr=true'],
-      '--feature-gates=SetMemberLocalAddr=true is not supported: the operating system ' + 'chooses the source address of peer connections. Remove it',
+      '--feature-gates=SetMemberLocalAddr=true is not supported: the operating system ' +
+        'chooses the source address of peer connections. Remove it',
     ],
     [
       ['--discovery-token=t', '--discovery-endpoints=127.0.0.1:1'],
-      expect.stringContaining('is not supported: v3 discovery is not supported'),
+      expect.stringContaining('is not supported: Corral has no v3 discovery'),
     ],
     [
       ['--client-crl-file=/c'],
-      '-client-crl-file=/c is not supported: Corral does not filter certificates by name or ' + 'by revocation list. Remove -client-crl-file, and unset ETCD_CLIENT_CRL_FILE',
+      '-client-crl-file=/c is not supported: Corral does not filter certificates by name or ' +
+        'by revocation list. Remove -client-crl-file, and unset ETCD_CLIENT_CRL_FILE',
     ],
     [
       ['--cipher-suites=TLS_OLD'],
@@ -178,7 +184,8 @@ describe('a flag of etcd', () => {
   it.each([
     [
       '--grpc-keepalive-timeout=5',
-      'invalid value "5" for flag -grpc-keepalive-timeout: time: invalid duration "5" (use a ' + 'value such as 5s or 1h30m)',
+      'invalid value "5" for flag -grpc-keepalive-timeout: time: invalid duration "5" (use a ' +
+        'value such as 5s or 1h30m)',
     ],
     [
       '--quota-backend-bytes=2G',

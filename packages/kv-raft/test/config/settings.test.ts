@@ -27,7 +27,9 @@ describe('a setting', () => {
       'InitialCorruptCheck=true,CompactHashCheck=true',
       {
         kind: 'idle',
-        why: expect.stringMatching(/^each member verifies the checksums of its own files[^;]*$/) as string,
+        why: expect.stringMatching(
+          /^each member verifies the checksums of its own files[^;]*$/,
+        ) as string,
       },
     ],
     ['feature-gates', 'LeaseCheckpoint=false', { kind: 'counts' }],
@@ -36,7 +38,9 @@ describe('a setting', () => {
       'Nonsense=true',
       {
         kind: 'wrong',
-        wanted: expect.stringMatching(/^NAME=true or NAME=false, where NAME is one of .*LeaseCheckpoint/) as string,
+        wanted: expect.stringMatching(
+          /^NAME=true or NAME=false, where NAME is one of .*LeaseCheckpoint/,
+        ) as string,
       },
     ],
     ['feature-gates', 'SetMemberLocalAddr=true', { kind: 'wrong' }],

@@ -94,7 +94,8 @@ describe.each(sides)('the TLS flags for a $side', ({ side, prefix, variable, fie
     const own = config([...words, `-${prefix}trusted-ca-file=/ca`]).warnings;
 
     expect(warnings).toEqual([
-      `-${prefix}client-cert-auth without -${prefix}trusted-ca-file accepts any certificate ` + 'that is signed by a public CA. Specify your own CA file.',
+      `-${prefix}client-cert-auth without -${prefix}trusted-ca-file accepts any certificate ` +
+        'that is signed by a public CA. Specify your own CA file.',
     ]);
     expect([own, config(asked).warnings]).toEqual([[], []]);
   });

@@ -105,7 +105,9 @@ describe('a data directory', () => {
     const clock = new ManualClock();
     await passing(clock, hold(two, { walDir, clock }));
 
-    expect(() => stopped.confirm()).toThrow(`no longer holds the lock on the data directory ${walDir}`);
+    expect(() => stopped.confirm()).toThrow(
+      `no longer holds the lock on the data directory ${walDir}`,
+    );
   });
 
   it('with a log folder that another member uses is refused, and left free', async () => {

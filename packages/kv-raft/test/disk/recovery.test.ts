@@ -209,7 +209,9 @@ describe('damage', () => {
 
       disk.overwrite(path, whole.subarray(0, -1));
 
-      await expect(open(disk)).rejects.toThrow(`it is truncated: its original size was ${whole.length} bytes`);
+      await expect(open(disk)).rejects.toThrow(
+        `it is truncated: its original size was ${whole.length} bytes`,
+      );
     },
   );
 

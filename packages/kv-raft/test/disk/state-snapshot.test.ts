@@ -72,7 +72,11 @@ describe('a snapshot of the state', () => {
   it.each([
     ['is empty', [], 'its header is not readable'],
     ['begins with something else', ['?'], 'its header is not readable'],
-    ['has a later format', ['{"format":3}'], 'its format 3 is from a newer version of Corral: use that version'],
+    [
+      'has a later format',
+      ['{"format":3}'],
+      'its format 3 is from a newer version of Corral: use that version',
+    ],
     ['ends behind a section', ['{"format":2}', 'a', ''], 'it ends before the name of a section'],
   ])('that %s is refused', (_, chunks, message) => {
     const read = (): unknown => {

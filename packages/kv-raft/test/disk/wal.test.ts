@@ -171,7 +171,8 @@ describe('a disk that fails', () => {
     await expect(behindIt).rejects.toMatchObject({ code: 'E_STORAGE_FAILED' });
     disk.operations.length = 0;
     await expect(save(storage, [[entry(3, 1)]], hard(1))).rejects.toThrow(
-      `writing the log in ${walFolder} failed: EIO: i/o error, fdatasync. The server is ` + 'stopping; start it again after you have fixed the disk problem',
+      `writing the log in ${walFolder} failed: EIO: i/o error, fdatasync. The server is ` +
+        'stopping; start it again after you have fixed the disk problem',
     );
     expect(disk.operations.filter(({ kind }) => kind !== 'remove')).toEqual([]);
   });

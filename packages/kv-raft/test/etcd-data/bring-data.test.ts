@@ -171,7 +171,8 @@ describe('what cannot be brought', () => {
     [
       'an empty folder',
       () => temporaryFolder(),
-      'E_ETCD_MISSING PATH contains no etcd data: it has neither a "member" directory nor a ' + 'snapshot.db file',
+      'E_ETCD_MISSING PATH contains no etcd data: it has neither a "member" directory nor a ' +
+        'snapshot.db file',
     ],
     [
       'the folder of a proxy',
@@ -203,7 +204,8 @@ describe('what cannot be brought', () => {
         cpSync(fileOf('x'.repeat(9_000)), join(dataDir, 'member/snap/db'));
         return dataDir;
       },
-      'E_ETCD_DAMAGED Cannot read PATH/member/snap/db as an etcd database: it has no valid ' + 'header. Nothing was changed. Use the data directory of another member, or a backup',
+      'E_ETCD_DAMAGED Cannot read PATH/member/snap/db as an etcd database: it has no valid ' +
+        'header. Nothing was changed. Use the data directory of another member, or a backup',
     ],
   ])('is %s: the reason is said', async (_what, make, text) => {
     expect(await refusal(make())).toBe(text);

@@ -39,11 +39,14 @@ it.each([
   // A cluster keeps its version until its last member is upgraded.
   ['3.7.0', 'E_ETCD_DAMAGED', /a log file is missing .* already upgraded to etcd 3\.8/],
   ['3.6.0', 'E_ETCD_DAMAGED', /a log file is missing .* or a backup$/],
-])('a data directory of cluster version %s without .snap files is %s', async (version, code, text) => {
-  const tools = { skipsHash: false, clock: systemClock, logger: silentLogger };
+])(
+  'a data directory of cluster version %s without .snap files is %s',
+  async (version, code, text) => {
+    const tools = { skipsHash: false, clock: systemClock, logger: silentLogger };
 
-  await expect(readInitialData(withoutSnapFiles(version), tools)).rejects.toMatchObject({
-    code,
-    message: expect.stringMatching(text) as string,
-  });
-});
+    await expect(readInitialData(withoutSnapFiles(version), tools)).rejects.toMatchObject({
+      code,
+      message: expect.stringMatching(text) as string,
+    });
+  },
+);

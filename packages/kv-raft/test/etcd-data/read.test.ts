@@ -318,7 +318,8 @@ describe('the v3 API', () => {
 
     expect(known).toBe('HASH');
     await expect(reading()).rejects.toThrow(
-      `the user bob was added just before the etcd in ${dataDir} was killed, so the password ` + 'hash was not saved. Start that etcd once more and stop it with SIGTERM',
+      `the user bob was added just before the etcd in ${dataDir} was killed, so the password ` +
+        'hash was not saved. Start that etcd once more and stop it with SIGTERM',
     );
   });
 });
@@ -394,7 +395,11 @@ describe('an unknown version', () => {
 
   it.each([
     ['by its name', [{ data: named }], 'was written by etcd 3.8'],
-    ['by its requests', [{ data: message({ 1303: message({ 1: 'x' }) }) }], 'a newer version of etcd (1303)'],
+    [
+      'by its requests',
+      [{ data: message({ 1303: message({ 1: 'x' }) }) }],
+      'a newer version of etcd (1303)',
+    ],
     ['by its entries', [{ type: 2, data: Buffer.alloc(0) }], 'unknown type 2'],
   ])('is said, %s', async (_how, entries, text) => {
     const writer = log();

@@ -251,7 +251,9 @@ describe('a place', () => {
 
     await expect(startOn(join(folder, 'real'))).rejects.toMatchObject({
       code: 'E_ETCD_PLACE',
-      message: expect.stringContaining('on another file system. To migrate the data, copy') as string,
+      message: expect.stringContaining(
+        'on another file system. To migrate the data, copy',
+      ) as string,
     });
   });
 });

@@ -233,7 +233,9 @@ describe('the state of both APIs', () => {
     expect([before.has, after.has]).toEqual([false, true]);
     expect(restored).toEqual([5, true, 4]);
     expect([counter.content.total, other.hasV3, other.appliedTerm]).toEqual([0, false, 1]);
-    expect(() => make().applier.restore(after.meta, after.chunks)).toThrow('the snapshot contains v3 data');
+    expect(() => make().applier.restore(after.meta, after.chunks)).toThrow(
+      'the snapshot contains v3 data',
+    );
     expect(() => make().applier.restore(before.meta, before.chunks)).not.toThrow();
   });
 

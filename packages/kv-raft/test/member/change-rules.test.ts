@@ -113,7 +113,13 @@ describe('enough members must be connected for five seconds', () => {
   it.each<readonly [...Row, Readonly<Record<string, number>>]>([
     ['a1', 'add', 'd4', undefined, {}],
     ['a1 b2', 'add', 'd4', undefined, { b2: 5_001 }],
-    ['a1 b2', 'add', 'd4', 'members connected for five seconds: 1, needed to add a member: 2', { b2: 5_000 }],
+    [
+      'a1 b2',
+      'add',
+      'd4',
+      'members connected for five seconds: 1, needed to add a member: 2',
+      { b2: 5_000 },
+    ],
     [
       'a1 b2 c3',
       'add',
@@ -153,7 +159,13 @@ describe('enough members must be connected for five seconds', () => {
       'members connected for five seconds after the removal: 1, needed: 2',
       { b2: 9e3, c3: 0 },
     ],
-    ['a1 b2', 'remove', 'a1', 'members connected for five seconds after the removal: 0, needed: 1', {}],
+    [
+      'a1 b2',
+      'remove',
+      'a1',
+      'members connected for five seconds after the removal: 0, needed: 1',
+      {},
+    ],
     ['a1 b2 ~l4', 'remove', 'l4', undefined, { l4: 9e3 }],
     ['a1 b2 ~l4', 'promote', 'l4', undefined, { l4: 9e3 }],
     ['a1 b2', 'update', 'b2', undefined, { b2: 1 }],

@@ -173,7 +173,8 @@ describe('a cluster with a member of an older version', () => {
     await takesChanges(all, await all.leader());
     const add = (member: TestMember): Promise<MemberOutcome> =>
       all.outcome(member.server.backend.addLearner(['http://l9:2380']));
-    const message = 'learners can be added once all members support them; not yet supported by: name-c3';
+    const message =
+      'learners can be added once all members support them; not yet supported by: name-c3';
     const refusal = { kind: 'failed', failure: 'E_V3_MEMBERS', message };
 
     for (const member of all.members.values()) {

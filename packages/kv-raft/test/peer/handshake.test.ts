@@ -341,7 +341,8 @@ it('closing ends every connection, also those that have said nothing yet', async
 
 describe('a peer that understands less than the cluster needs', () => {
   const message =
-    'this cluster contains v3 data: start member b with etcd or etcd2 --enable-v3 of Corral ' + '0.2.0 or later';
+    'this cluster contains v3 data: start member b with etcd or etcd2 --enable-v3 of Corral ' +
+    '0.2.0 or later';
 
   it('is let in until then, and told what to start afterwards', async () => {
     const a = await startPeer('a', { level: 2 });

@@ -56,5 +56,7 @@ it('a removed member names the folders that it lived in, not those of the real e
     dataDir: `${dataDir}.corral`,
     walDir: `${walDir}.corral`,
   });
-  await removed.logged(`use a different data-dir for a new member: ${dataDir} contains the data of`);
+  await removed.logged(
+    `use a different data-dir for a new member: ${dataDir} contains the data of`,
+  );
 });

@@ -112,7 +112,11 @@ describe('etcd that does not start', () => {
   });
 
   it.each([
-    [['gateway', 'start'], 2, 'etcd gateway is not supported: give clients the URLs of all members'],
+    [
+      ['gateway', 'start'],
+      2,
+      'etcd gateway is not supported: give clients the URLs of all members',
+    ],
     [['--config-file=/none'], 1, 'cannot read the configuration file /none: ENOENT'],
     [['--config-file=/dev/zero'], 1, 'file /dev/zero: larger than the limit of 1 MiB'],
     [['--log-outputs=/none/log'], 1, 'cannot open the log file in -log-outputs: ENOENT'],

@@ -26,7 +26,8 @@ describe('etcd2 that cannot start', () => {
 
     expect(await etcd2.ended()).toBe(1);
     expect(etcd2.stderr()).toBe(
-      'KeyFile and CertFile must both be present[key: , cert: /tmp/x.pem]. Set both ' + '-cert-file and -key-file, or neither\n',
+      'KeyFile and CertFile must both be present[key: , cert: /tmp/x.pem]. Set both ' +
+        '-cert-file and -key-file, or neither\n',
     );
   });
 

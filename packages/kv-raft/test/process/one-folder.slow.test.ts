@@ -73,7 +73,8 @@ describe('a second store on one data directory', () => {
 
     expect(second.child.exitCode).toBe(1);
     expect(second.log()).toContain(
-      `${join(directory.path, 'one')} is in use by process 1 in another container or on ` + 'another machine',
+      `${join(directory.path, 'one')} is in use by process 1 in another container or on ` +
+        'another machine',
     );
     expect([written.status, first.child.exitCode]).toEqual([201, null]);
   });

@@ -214,7 +214,11 @@ describe('a start or a restore', () => {
   const to = (name: string): string => `--data-dir=${place(name)}`;
 
   it.each([
-    ['that are not there', () => place('none'), /cannot initialize the cluster from .* no such file/],
+    [
+      'that are not there',
+      () => place('none'),
+      /cannot initialize the cluster from .* no such file/,
+    ],
     ['of the v3 API without it', () => file, /contains v3 keys: start all .* -enable-v3/],
   ])(
     'of a member with initial data %s is refused, and begins none',
@@ -286,7 +290,9 @@ describe('a start or a restore', () => {
     const ran = await snapshot('restore', file, `--data-dir=${directory.path}`);
 
     expect([ran.code, ran.stdout]).toEqual([1, '']);
-    expect(ran.stderr).toMatch(/^Error: data-dir ".*" exists\. Use --data-dir to specify a new directory\n$/);
+    expect(ran.stderr).toMatch(
+      /^Error: data-dir ".*" exists\. Use --data-dir to specify a new directory\n$/,
+    );
     expect(existsSync(join(directory.path, 'member'))).toBe(false);
   });
 

@@ -93,7 +93,8 @@ const bad: readonly {
     what: 'names another machine',
     make: () => ca!.issue('elsewhere', { san: 'IP:127.0.0.2,DNS:elsewhere' }),
     asListener: /IP: 127\.0\.0\.1 is not in the cert's list: 127\.0\.0\.2/,
-    asDialler: /is not valid for any of 127\.0\.0\.1; it lists IP Address:127\.0\.0\.2, DNS:elsewhere/,
+    asDialler:
+      /is not valid for any of 127\.0\.0\.1; it lists IP Address:127\.0\.0\.2, DNS:elsewhere/,
   },
   {
     what: 'is for clients only',

@@ -87,7 +87,8 @@ class Loader {
     this.#versions += 1;
     if (kv.modRevision < compactRevision) {
       const isFirst = index.get(kv.key) === undefined;
-      if (!isFirst || kv.version === 0) return damaged('a key has versions that should have been compacted');
+      if (!isFirst || kv.version === 0)
+        return damaged('a key has versions that should have been compacted');
       this.keyspace.load(kv);
       return;
     }

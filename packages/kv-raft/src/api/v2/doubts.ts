@@ -34,8 +34,7 @@ export class Doubts {
   /** The refusal of a body that was not read because of its type. */
   ofBody(request: KeyRequest): ApiError | undefined {
     const type = request.headers['content-type'] ?? '';
-    const cause =
-      `a body of type "${type}" is ignored: send it as application/x-www-form-urlencoded`;
+    const cause = `a body of type "${type}" is ignored: send it as application/x-www-form-urlencoded`;
     return this.#judge(request, { code: 210, cause, index: 0, status: 415 });
   }
 

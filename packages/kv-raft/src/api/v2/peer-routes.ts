@@ -29,7 +29,8 @@ export function peerHttpHandler(backend: () => Backend, logger: Logger): Request
     } else if (path?.startsWith('/raft') === true) {
       if (!complained) {
         logger.warn(
-          'a real etcd member is trying to join this cluster: etcd and Corral can share ' + 'discovery, proxies and clients, but cannot be members of the same cluster',
+          'a real etcd member is trying to join this cluster: etcd and Corral can share ' +
+            'discovery, proxies and clients, but cannot be members of the same cluster',
           { peer: request.socket.remoteAddress },
         );
       }

@@ -64,7 +64,11 @@ export class Profiling {
         await this.#alone(response, () => sendHeap(response));
         return;
       default:
-        sendPlain(response, 404, 'Unknown profile: the available profiles are "profile" and "heap"\n');
+        sendPlain(
+          response,
+          404,
+          'Unknown profile: the available profiles are "profile" and "heap"\n',
+        );
     }
   }
 

@@ -196,7 +196,8 @@ function serveStream(
     attempt(() => {
       const whole = messages.push(chunk);
       heldBytes = whole.length > 0 ? 0 : heldBytes + chunk.length;
-      if (heldBytes > bytesMax * textFactor) throw tooLarge(`at least ${heldBytes} bytes of JSON`, bytesMax);
+      if (heldBytes > bytesMax * textFactor)
+        throw tooLarge(`at least ${heldBytes} bytes of JSON`, bytesMax);
       for (const message of whole) stream.take(message);
     });
   });

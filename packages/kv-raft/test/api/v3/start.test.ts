@@ -110,5 +110,8 @@ it('turns JSON calls away when it stops, in words that say that nothing was take
   await stopping;
 
   expect(late.status).toBe(503);
-  expect(answer).toMatchObject({ code: 14, message: 'etcdserver: not capable: this member is shutting down' });
+  expect(answer).toMatchObject({
+    code: 14,
+    message: 'etcdserver: not capable: this member is shutting down',
+  });
 });

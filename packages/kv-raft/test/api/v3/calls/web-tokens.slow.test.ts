@@ -220,10 +220,10 @@ it.each([
   ['jwt,sign-method=RS256,priv-key=/none', 'cannot read a key from priv-key=/none: ENOENT'],
   [`jwt,sign-method=RS256,${shared}`, 'cannot read a key from priv-key='],
   [
-      `jwt,sign-method=HS256,priv-key=${write('large', Buffer.alloc(2 ** 20 + 1))}`,
-      'large: larger than the limit of 1 MiB',
-    ],
-    [`jwt,sign-method=EdDSA,${rsa.both}`, 'sign-method=EdDSA needs an Ed25519 key'],
+    `jwt,sign-method=HS256,priv-key=${write('large', Buffer.alloc(2 ** 20 + 1))}`,
+    'large: larger than the limit of 1 MiB',
+  ],
+  [`jwt,sign-method=EdDSA,${rsa.both}`, 'sign-method=EdDSA needs an Ed25519 key'],
   [`jwt,sign-method=ES384,${curves.ES256.both}`, 'sign-method=ES384 needs a key on the curve'],
   [
     `jwt,sign-method=RS256,${rsa.both.replace(/,.*/, '')},${otherRsa.both.replace(/.*,/, '')}`,
