@@ -74,20 +74,20 @@ describe('an answer', () => {
   });
 
   it.each([
-    ['SSH-2.0-OpenSSH\r\n\r\n', 'no status'],
-    ['HTTP/1.1 101 Switching Protocols\r\n\r\n', 'no status'],
-    ['HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 1\r\n\r\n', 'no number'],
+    ['SSH-2.0-OpenSSH\r\n\r\n', 'status line is invalid'],
+    ['HTTP/1.1 101 Switching Protocols\r\n\r\n', 'status line is invalid'],
+    ['HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 1\r\n\r\n', 'not a number'],
     ['HTTP/1.1 200 OK\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n', 'coding'],
-    ['HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n', 'no number'],
+    ['HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n', 'not a number'],
     ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nz\r\n', 'no size'],
     [
       'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nabc\r\n',
       'longer than its declared size',
     ],
-    ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\na', 'another end'],
-    ['HTTP/1.1 200 OK\r\nTransfer-Encoding : chunked\r\nContent-Length: 1\r\n\r\n', 'is none'],
-    ['HTTP/1.1 200 OK\r\nX-A: 1\nX-B: 2\r\n\r\n', 'is none'],
-    ['HTTP/1.1 200 OK\r\nnonsense\r\n\r\n', 'is none'],
+    ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\na', 'does not end with CRLF'],
+    ['HTTP/1.1 200 OK\r\nTransfer-Encoding : chunked\r\nContent-Length: 1\r\n\r\n', 'a header is malformed'],
+    ['HTTP/1.1 200 OK\r\nX-A: 1\nX-B: 2\r\n\r\n', 'a header is malformed'],
+    ['HTTP/1.1 200 OK\r\nnonsense\r\n\r\n', 'a header is malformed'],
   ])('%j is refused', (text, why) => {
     expect(() => new AnswerReader('GET').read(Buffer.from(text))).toThrow(
       expect.objectContaining({

@@ -31,7 +31,7 @@ it("accepts a member's flag, and logs that it has no effect", () => {
   const read = readProxyConfig([...cluster, '-election-timeout', '500'], {});
 
   expect(read).toMatchObject({
-    config: { notices: ['-election-timeout=500 changes nothing: only members use it'] },
+    config: { notices: ['-election-timeout=500 has no effect: only members use it'] },
   });
 });
 

@@ -96,7 +96,7 @@ describe('a request', () => {
 
     expect([first, proxy.endpoints().length]).toEqual([first, 0]);
     expect([answer.status, seenAt.length]).toEqual([502, 1]);
-    expect(answer.text).toContain('come round');
+    expect(answer.text).toContain('forwarding loop');
   });
 });
 

@@ -68,7 +68,7 @@ describe('ByteWriter and ByteReader', () => {
   });
 
   it('refuse a string longer than what is there', () => {
-    expect(() => readerOf(Uint8Array.from([200, 1, 97])).utf8()).toThrow('cut off');
+    expect(() => readerOf(Uint8Array.from([200, 1, 97])).utf8()).toThrow('truncated');
     expect(() => readerOf(Uint8Array.from([1, 0xff])).utf8()).toThrow('not UTF-8');
   });
 });

@@ -65,7 +65,7 @@ describe('plain content', () => {
 
   it.each([
     ['has no parent directory', [node('/1/a/b', 'x', 1)], '/1/a/b has no parent directory'],
-    ['there twice', [node('/1/a', 'x', 1), node('/1/a', 'y', 1)], '/1/a comes twice'],
+    ['there twice', [node('/1/a', 'x', 1), node('/1/a', 'y', 1)], '/1/a appears twice'],
   ])('refuses a node that is %s', (_what, nodes, message) => {
     expect(() => loaded({ nodes })).toThrow(message);
   });

@@ -199,8 +199,8 @@ describe('a damaged snapshot', () => {
     ['something else', [Buffer.from('{"not":"a snapshot"}')], 'no valid snapshot header'],
     ['a later version', [Uint8Array.from([...good.subarray(0, 8), 9])], 'version 9'],
     ['more behind its end', [good, Uint8Array.of(0)], 'data after its end'],
-    ['a frame too few', snapshotOf(sample()).slice(0, -1), 'no end'],
-    ['a missing frame of history', snapshotOf(sample(), 1).toSpliced(2, 1), 'hole'],
+    ['a frame too few', snapshotOf(sample()).slice(0, -1), 'final record is missing'],
+    ['a missing frame of history', snapshotOf(sample(), 1).toSpliced(2, 1), 'gap'],
   ])('is refused for %s', (_name, chunks, reason) => {
     expectRefused(chunks, reason);
   });
@@ -230,9 +230,9 @@ describe('a damaged snapshot', () => {
     ['a file with children', [...head, ...file('a'), ...down('a')], 'has children'],
     ['children before their file', [...head, ...down('a'), ...up(1), ...file('a')], 'has children'],
     ['a directory without record', [...head, ...down('q'), ...file('a'), ...end(1)], 'missing'],
-    ['an empty name', [...head, ...file('')], 'impossible name'],
-    ['a slash in a name', [...head, ...file('a/b')], 'impossible name'],
-    ['an empty part in a key', [...head, ...down('')], 'impossible name'],
+    ['an empty name', [...head, ...file('')], 'invalid name'],
+    ['a slash in a name', [...head, ...file('a/b')], 'invalid name'],
+    ['an empty part in a key', [...head, ...down('')], 'invalid name'],
     ['a way above the root', [...head, ...up(1)], 'above the root'],
     ['wrong counts', [...head, ...file('a'), ...end(2)], 'counts'],
     ['an index without history', [1, 5, 0, ...end(0)], 'history'],

@@ -15,7 +15,7 @@ it.each([
     'a condition must have exactly one of value, version',
   ],
   [{ thn: [] }, 'a transaction has the unknown field thn; valid fields: if, then, else'],
-  [{ then: [{ set: 'a', value: '1' }] }, 'an operation has no set'],
+  [{ then: [{ set: 'a', value: '1' }] }, 'an operation has the unknown field set'],
   [{ then: [{ put: 'a', value: 1 }] }, 'keys and values must be strings or bytes, not 1'],
 ])('%j is refused before it is sent', (transaction, message) => {
   expect(() => txnRequestOf(transaction as unknown as Transaction)).toThrow(message);

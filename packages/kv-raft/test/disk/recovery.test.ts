@@ -133,7 +133,7 @@ describe('a torn tail', () => {
     await save(storage, [[entry(6, 2, 'written over')]], hard(2));
     await storage.close();
 
-    const warning = log.lines.find(({ message }) => message.includes('torn tail'));
+    const warning = log.lines.find(({ message }) => message.includes('incomplete record'));
     const bytes = torn.findLastIndex((byte) => byte !== 0) + 1 - offset;
     expect(warning?.fields).toEqual({ path, offset, bytes, copy: `${path}.broken` });
     expect(disk.bytes(`${path}.broken`).equals(torn)).toBe(true);

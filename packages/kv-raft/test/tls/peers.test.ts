@@ -106,7 +106,7 @@ const bad: readonly {
     what: 'is for servers only',
     make: () => ca!.issue('server', { usage: 'serverAuth' }),
     asListener: undefined,
-    asDialler: /its certificate is for servers only: .* needs clientAuth/,
+    asDialler: /its certificate is for servers only: .* must also include clientAuth/,
   },
   { what: 'is missing', make: () => undefined, asListener: undefined, asDialler: /did not return/ },
 ];
