@@ -353,7 +353,7 @@ export class CallParams {
 
   text(name: string): string {
     const value = this.#given[name];
-    return typeof value === 'string' ? value : this.#refuse(name, 'a text');
+    return typeof value === 'string' ? value : this.#refuse(name, 'a string');
   }
 
   optionalText(name: string): string | undefined {

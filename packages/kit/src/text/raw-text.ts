@@ -2,28 +2,60 @@
 // So such text goes wherever text goes, and gives its bytes back. (PEP 383, as Python has it)
 import { isUtf8 } from 'node:buffer';
 
-/** With one character for each byte: a text in UTF-8 that is not plain, or a byte of none. */
-const beyondAscii =
-  /((?:[\xc2-\xdf][\x80-\xbf]|\xe0[\xa0-\xbf][\x80-\xbf]|\xed[\x80-\x9f][\x80-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]{2}|\xf0[\x90-\xbf][\x80-\xbf]{2}|[\xf1-\xf3][\x80-\xbf]{3}|\xf4[\x80-\x8f][\x80-\xbf]{2})+)|[\x80-\xff]/g;
 const rawBytes = /([\udc80-\udcff]+)/u;
+const rawBase = 0xdc00;
 
+// Both directions are plain loops: binary data alternates between text and raw bytes every few bytes, and a string
+// or Buffer for each run would take seconds per MiB.
 export function rawText(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (isUtf8(buffer)) return buffer.toString();
-  return buffer.toString('latin1').replace(beyondAscii, (one, text?: string) => {
-    if (text !== undefined) return Buffer.from(text, 'latin1').toString();
-    return String.fromCharCode(0xdc00 + one.charCodeAt(0));
-  });
+  const units = Buffer.allocUnsafe(buffer.length * 2);
+  let end = 0;
+  for (let at = 0; at < buffer.length;) {
+    const point = codePointAt(buffer, at);
+    if (point === undefined) end = units.writeUInt16LE(rawBase + (buffer[at] ?? 0), end);
+    else if (point < 0x1_0000) end = units.writeUInt16LE(point, end);
+    else end += units.write(String.fromCodePoint(point), end, 'utf16le');
+    at += point === undefined ? 1 : utf8Length(point);
+  }
+  return units.toString('utf16le', 0, end);
 }
 
 /** The bytes that `rawText` was given; other text becomes UTF-8. */
 export function rawTextBytes(text: string): Buffer {
   if (!hasRawBytes(text)) return Buffer.from(text);
-  const parts = text.split(rawBytes);
-  // The lower half of a lone surrogate is the byte.
-  return Buffer.concat(
-    parts.map((part, at) => Buffer.from(part, at % 2 === 0 ? 'utf8' : 'latin1')),
-  );
+  const bytes = Buffer.allocUnsafe(Buffer.byteLength(text));
+  let end = 0;
+  for (let at = 0; at < text.length;) {
+    const point = text.codePointAt(at) ?? 0;
+    const isRaw = point >= rawBase + 0x80 && point <= rawBase + 0xff;
+    if (isRaw || point < 0x80) bytes[end++] = point & 0xff;
+    else end += bytes.write(String.fromCodePoint(point), end);
+    at += point < 0x1_0000 ? 1 : 2;
+  }
+  return bytes.subarray(0, end);
+}
+
+/** Undefined where no valid UTF-8 sequence starts. */
+function codePointAt(bytes: Buffer, at: number): number | undefined {
+  const first = bytes[at] ?? 0;
+  if (first < 0x80) return first;
+  // The leading ones of the first byte.
+  const length = Math.clz32(~first << 24);
+  if (length < 2 || length > 4) return undefined;
+  let point = first & (0x7f >> length);
+  for (let next = at + 1; next < at + length; next++) {
+    const byte = bytes[next] ?? 0;
+    if ((byte & 0xc0) !== 0x80) return undefined;
+    point = (point << 6) | (byte & 0x3f);
+  }
+  const isSurrogate = point >= 0xd800 && point <= 0xdfff;
+  return isSurrogate || point > 0x10_ffff || utf8Length(point) !== length ? undefined : point;
+}
+
+function utf8Length(point: number): number {
+  return point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x1_0000 ? 3 : 4;
 }
 
 export function hasRawBytes(text: string): boolean {

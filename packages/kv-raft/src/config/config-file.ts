@@ -31,6 +31,9 @@ const otherNames = new Map([
   ['experimental-snapshot-catch-up-entries', 'experimental-snapshot-catchup-entries'],
 ]);
 
+/** Finding the nearest name is slow, and a file with more unknown settings is not meant for etcd. */
+const hintsMax = 100;
+
 /** A list in the file, and text with commas on the command line. */
 const lists = /^(cipher-suites|log-outputs|.*-cert-allowed-(hostname|cn))$/;
 
@@ -68,7 +71,7 @@ export function readConfigFile(program: Program, path: string, content: unknown)
     const flag = flags.get(name);
     const place = sectionOf.get(key);
     if (flag === undefined || place !== undefined) {
-      const near = place ?? nearestName(key, known);
+      const near = place ?? (warnings.length < hintsMax ? nearestName(key, known) : undefined);
       const hint = near === undefined ? '' : `. Did you mean ${near}?`;
       warnings.push(`${path} has an unknown setting: ${key}${hint}`);
       return;

@@ -53,6 +53,15 @@ describe('a configuration file', () => {
     expect(() => load('name: one\nlog-outputs: [a\n')).toThrow(/at line \d, column \d/);
   });
 
+  it('with very many unknown settings gets hints for the first hundred', () => {
+    const { warnings } = load(
+      Array.from({ length: 101 }, (_, i) => `snapshot-count${i}: 1`).join('\n'),
+    );
+
+    expect(warnings).toHaveLength(101);
+    expect(warnings.filter((one) => one.includes('Did you mean'))).toHaveLength(100);
+  });
+
   it('has certificates in their sections alone, so an https address lacks one that is elsewhere', () => {
     const file = load('cert-file: /c\nkey-file: /k\nlisten-client-urls: https://127.0.0.1:1');
 
