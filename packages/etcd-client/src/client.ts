@@ -136,7 +136,7 @@ export class EtcdSender {
     throw new ClientError(
       'E_NO_ENDPOINT',
       `no endpoint accepted ${request.method} ${request.path}: ` +
-        `${tried.join(', ') || 'none given'}`,
+        (tried.join(', ') || 'none given'),
       { details: { tried, attempts, timedOut: deadline - this.clock.now() < timerSlackMs } },
     );
   }

@@ -336,7 +336,7 @@ export class CallParams {
   readonly #given: Readonly<Record<string, unknown>>;
   readonly #refusal: (problem: string) => Error;
 
-  /** `refusal` makes the error for those that do not fit: "needs a text as "node" to act, and got 1". */
+  /** `refusal` makes the error for those that do not fit: "needs a string as "node" for act, but got 1". */
   constructor(
     call: string,
     given: Readonly<Record<string, unknown>>,

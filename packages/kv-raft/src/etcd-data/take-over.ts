@@ -83,7 +83,7 @@ async function create(options: StartOptions, to: MemberFolders, data: EtcdData):
       'E_ETCD_PLACE',
       `cannot import the data of a real ${nameOf(data)} from ${config.dataDir}, which ` +
         `was not modified: ${errorMessage(error)}. Free up space there, or ` +
-        `${elsewhere(config)}`,
+        elsewhere(config),
       { cause: error, details: { dataDir } },
     );
   } finally {

@@ -120,7 +120,7 @@ function areNames(ids: unknown): boolean {
 
 export function decodeHelloAnswer(payload: Buffer): HelloAnswer {
   const answer = parse(payload) as Partial<HelloAnswer>;
-  if (typeof answer.ok !== 'boolean') throw malformed('hello answer');
+  if (typeof answer.ok !== 'boolean') throw malformed('handshake response');
   return answer as HelloAnswer;
 }
 
