@@ -259,3 +259,27 @@ describe('diff', () => {
     expect(JSON.parse(json.stdout)).toMatchObject({ schema: 1, same: false });
   });
 });
+
+describe('a cloud-config above 1 MiB', () => {
+  const large = '#cloud-config\n#'.padEnd(1024 * 1024 + 1, 'x');
+
+  it('is a finding of check, in a file and on stdin', async () => {
+    const { home } = world({ 'a.yaml': large });
+
+    const { code, stdout } = await inProcess(['cloud-config', 'check', '-o', 'json', 'a.yaml', '-'], {
+      home,
+      stdin: Buffer.from(large),
+    });
+
+    const findings = [{ rule: 'limit', message: 'larger than the limit of 1 MiB' }];
+    expect(JSON.parse(stdout)).toMatchObject({ files: [{ findings }, { findings }] });
+    expect(code).toBe(8);
+  });
+
+  it.each(['plan', 'render'])('is refused by %s', async (command) => {
+    const { code, stderr } = await world({ 'a.yaml': large }).run(command, 'a.yaml');
+
+    expect(stderr).toContain('cannot read a.yaml: larger than the limit of 1 MiB');
+    expect(code).toBe(8);
+  });
+});

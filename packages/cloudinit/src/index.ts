@@ -31,7 +31,7 @@ export type { Target } from './apply/target.js';
 /** A target takes it; the manager of `@corral/units` is one. */
 export type { UnitSetup as UnitManager } from '@corral/units';
 export { substitute, unresolvedNames } from './read/substitute.js';
-export { readUserData, userDataText } from './read/user-data.js';
+export { readUserData, userDataBytesMax, userDataText } from './read/user-data.js';
 export type { SavedText } from './read/user-data.js';
 export type { Note } from './read/wrapping.js';
 export type { Addresses } from './read/substitute.js';

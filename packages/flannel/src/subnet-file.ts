@@ -11,6 +11,8 @@ export type SubnetSettings = {
   readonly ipMasq: boolean;
 };
 
+export const subnetFileBytesMax = 64 * 1024;
+
 export function subnetFileText({ network, subnet, mtu, ipMasq }: SubnetSettings): string {
   return `FLANNEL_NETWORK=${formatSubnet(network)}
 FLANNEL_SUBNET=${bridgeAddress(subnet)}
@@ -26,8 +28,8 @@ export function bridgeAddress({ first, length }: Subnet): string {
 
 /** Throws FlannelError E_SUBNET_FILE, whose message names what is missing. Other lines are left out. */
 export function parseSubnetFile(text: string): SubnetSettings {
-  const lines = text.matchAll(/^(\w+)=(["']?)(.*?)\2[^\S\n]*$/gm);
-  const values = new Map([...lines].map(([, name, , value]) => [name, value]));
+  const lines = text.split(/[\r\n]/).map((line) => /^(\w+)=(["']?)(.*)\2$/.exec(line.trimEnd()) ?? []);
+  const values = new Map(lines.map(([, name, , value]) => [name, value]));
   const read = <T>(name: string, parse: (value: string) => T | undefined): T => {
     const value = parse(values.get(name) ?? '');
     if (value !== undefined) return value;

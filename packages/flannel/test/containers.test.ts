@@ -1,10 +1,11 @@
 // Containers are told of the subnet of their node.
 import { replaceFile } from '@corral/kit';
-import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { dockerOptions } from '../src/docker-options.js';
+import { runMkDockerOpts } from '../src/mk-docker-opts/run.js';
 import { parseSubnetFile, subnetFileText } from '../src/subnet-file.js';
 
 const text = `FLANNEL_NETWORK=10.210.0.0/16
@@ -59,4 +60,19 @@ it('Docker leaves masquerading to flannel, and keeps the options that it has', (
   expect(dockerOptions(masquerading, { single: false, combined, withIpMasq: false })).toBe(
     'MORE="--label \\"a b\\"  --bip=10.210.44.1/24 --mtu=1450"\n',
   );
+});
+
+it('mk-docker-opts refuses a subnet file above 64 KiB', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'corral-flannel-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, 'subnet.env');
+  writeFileSync(path, text.padEnd(64 * 1024 + 1, '\n'));
+  const errors: string[] = [];
+
+  const code = runMkDockerOpts(['-f', path, '-d', join(folder, 'docker.env')], {
+    environment: {},
+    stderr: (line) => void errors.push(line),
+  });
+
+  expect([code, errors]).toEqual([1, [`mk-docker-opts: ${path}: larger than the limit of 64 KiB\n`]]);
 });

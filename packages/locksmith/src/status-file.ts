@@ -1,16 +1,19 @@
 // The update status of this node, where its programs read and write it.
-import { readFileSync } from 'node:fs';
-import { replaceFile, systemErrorCode } from '@corral/kit';
+import { TooLargeError, readLimitedSync, replaceFile, systemErrorCode } from '@corral/kit';
+import { LocksmithError } from './errors.js';
 import { idleUpdate, readUpdateStatus, updateStatusForm } from './update-status.js';
 import type { UpdateStatus } from './update-status.js';
+
+const fileBytesMax = 64 * 1024;
 
 /** Throws LocksmithError E_UPDATE_STATUS for a text that is none, and the errors of the file system. */
 export function loadStatus(path: string): UpdateStatus {
   try {
-    return readUpdateStatus(readFileSync(path, 'utf8'));
+    return readUpdateStatus(readLimitedSync(path, fileBytesMax).toString());
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return idleUpdate;
-    throw error;
+    if (!(error instanceof TooLargeError)) throw error;
+    throw new LocksmithError('E_UPDATE_STATUS', `${path}: ${error.message}`, { cause: error });
   }
 }
 

@@ -1,8 +1,8 @@
 // The answers of update_engine_client on a node that has no update_engine.
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { idleUpdate, updateStatusForm } from '@corral/locksmith';
 import { saveStatus } from '../src/status-file.js';
 import { runUpdateEngineClient } from '../src/update-engine-client/run.js';
@@ -51,4 +51,11 @@ it.each([
   [[], 0, /^No flags specified\. Exiting\.\n/],
 ])('answers %j with exit code %d', (words, code, stderr) => {
   expect(run(...words)).toEqual([code, '', expect.stringMatching(stderr)]);
+});
+
+it('refuses a status file above 64 KiB', () => {
+  writeFileSync(statusFile, '\n'.repeat(64 * 1024 + 1));
+  onTestFinished(() => rmSync(statusFile));
+
+  expect(run('-status')).toEqual([1, '', `update_engine_client: ${statusFile}: larger than the limit of 64 KiB\n`]);
 });

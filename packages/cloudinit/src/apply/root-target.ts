@@ -13,12 +13,13 @@ import {
 } from 'node:fs';
 import { renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { errorMessage, systemErrorCode } from '@corral/kit';
+import { TooLargeError, errorMessage, readLimitedSync, systemErrorCode } from '@corral/kit';
 import { enableUnit, isFileName, isThere, resolveBelow } from '@corral/units';
 import type { UnitSetup } from '@corral/units';
 import { authorizeKeys, ensureUser, ownerIds } from './accounts.js';
 import type { RootFiles } from './accounts.js';
 import { CloudinitError } from '../read/errors.js';
+import { limits } from '../read/limits.js';
 import { coreosFolder } from './coreos-folder.js';
 import type { Target } from './target.js';
 
@@ -97,10 +98,11 @@ class Files implements RootFiles {
 
   read(path: string): string | undefined {
     try {
-      return readFileSync(resolveBelow(this.#root, path), 'utf8');
+      return readLimitedSync(resolveBelow(this.#root, path), limits.unpackedBytes).toString();
     } catch (error) {
       if (systemErrorCode(error) === 'ENOENT') return undefined;
-      throw error;
+      if (!(error instanceof TooLargeError)) throw error;
+      throw new CloudinitError('E_APPLY', `${path}: ${error.message}`, { cause: error });
     }
   }
 
@@ -194,7 +196,8 @@ class Files implements RootFiles {
 function holds(path: string, bytes: Buffer | string, mode: number): boolean {
   const now = lstatSync(path, { throwIfNoEntry: false });
   const isOurs = now?.isFile() === true && now.uid === process.getuid?.();
-  return isOurs && (now.mode & 0o7777) === mode && readFileSync(path).equals(Buffer.from(bytes));
+  if (!isOurs || now.size !== Buffer.byteLength(bytes)) return false;
+  return (now.mode & 0o7777) === mode && readFileSync(path).equals(Buffer.from(bytes));
 }
 
 function basenameOnly(message: string, path: string): string {

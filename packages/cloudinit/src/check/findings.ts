@@ -50,6 +50,18 @@ export function shownFindings(findings: readonly Finding[]): readonly Shown[] {
   });
 }
 
+/** A longer line is shown in part: one line may have thousands of findings, and each would repeat all of it. */
+const lineLengthMax = 2_000;
+const excerptLength = 160;
+
+/** An ellipsis replaces the first character of a part, so that columns stay in place. */
+function excerpt(line: string, from: number): string {
+  if (line.length <= lineLengthMax) return line;
+  const end = from + excerptLength;
+  const part = from === 0 ? line.slice(0, end) : `…${line.slice(from + 1, end)}`;
+  return end < line.length ? `${part}…` : part;
+}
+
 /** File, line and column, the line before and the line itself with a mark below; then where else it is. */
 export function renderPretty(
   finding: Finding,
@@ -62,17 +74,18 @@ export function renderPretty(
   const place = line === 0 ? file : `${file}:${line}:${column}`;
   const out = [escapeControls(`${place}  ${severity}: ${message}`)];
   const width = String(line).length;
+  const skipped = (lines[line - 1] ?? '').length > lineLengthMax ? Math.max(0, column - 1 - excerptLength / 2) : 0;
   for (const number of [line - 1, line]) {
     const source = lines[number - 1];
     if (number < 1 || source === undefined) continue;
-    out.push(`  ${String(number).padStart(width)} | ${visible(source)}`.trimEnd());
+    out.push(`  ${String(number).padStart(width)} | ${visible(excerpt(source, number === line ? skipped : 0))}`.trimEnd());
   }
   if (line > 0) {
     const { endColumn = endOfWord(lines[line - 1] ?? '', column) } = finding;
-    const mark = '^'.repeat(endColumn - column);
+    const mark = '^'.repeat(Math.min(endColumn - column, lineLengthMax));
     const [advice = '', ...below] = hint?.split('\n').map(escapeControls) ?? [];
     const margin = `  ${' '.repeat(width)} |`;
-    const marked = `${' '.repeat(Math.max(0, column - 1))}${mark} ${advice}`;
+    const marked = `${' '.repeat(Math.max(0, column - 1 - skipped))}${mark} ${advice}`;
     out.push(`${margin} ${marked}`.trimEnd(), ...below.map((text) => `${margin} ${text}`));
   }
   if (others.length > 0) {

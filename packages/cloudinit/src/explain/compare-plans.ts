@@ -81,8 +81,7 @@ function linesOf(bytes: Buffer): readonly string[] {
 
 /** Compares only what both do. */
 function hasSameOrder(old: Effect | undefined, now: Effect | undefined): boolean {
-  const [a, b] = [old, now].map((one) => [...(one?.facts.keys() ?? [])]);
-  const common = (one: readonly string[] = [], other: readonly string[] = []): string =>
-    one.filter((word) => other.includes(word)).join('\n');
-  return common(a, b) === common(b, a);
+  const common = (one: Effect | undefined, other: Effect | undefined): string =>
+    [...(one?.facts.keys() ?? [])].filter((word) => other?.facts.has(word) === true).join('\n');
+  return common(old, now) === common(now, old);
 }

@@ -68,7 +68,8 @@ class Effects {
         break;
       case 'unit-command': {
         const { facts } = this.#set('unit', step.unit, {});
-        facts.set('command', [facts.get('command') ?? [], step.command].flat().join(', '));
+        const earlier = facts.get('command');
+        facts.set('command', earlier === undefined ? step.command : `${earlier}, ${step.command}`);
         this.#inOrder('commands to units', `${step.command} ${step.unit}`);
         break;
       }

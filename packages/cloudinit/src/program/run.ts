@@ -1,7 +1,7 @@
 // coreos-cloudinit as a function: flags in, user-data validated, or applied to the machine or below --root.
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { TextEncodingError, errorMessage, escapeControls, systemClock } from '@corral/kit';
+import { TextEncodingError, TooLargeError, errorMessage, escapeControls, readLimitedSync, systemClock } from '@corral/kit';
 import { runProgram } from '@corral/units';
 import { allFindings } from '../check/check.js';
 import { renderPretty, shownFindings } from '../check/findings.js';
@@ -15,7 +15,7 @@ import { convertNetconf } from '../netconf/index.js';
 import { substitute, unresolvedNames } from '../read/substitute.js';
 import type { Addresses } from '../read/substitute.js';
 import { textLines } from '../read/text-lines.js';
-import { readUserData } from '../read/user-data.js';
+import { readUserData, userDataBytesMax } from '../read/user-data.js';
 import type { SavedText } from '../read/user-data.js';
 import { addressesFrom, mergeMetadata } from '../sources/merge.js';
 import { noMetadata } from '../sources/source.js';
@@ -183,9 +183,10 @@ async function readGiven(
   // A single file that is not there is an error at once: nothing waits for it.
   const place = first.value;
   try {
-    return { place, saved: readUserData(readFileSync(place)), source: undefined };
+    const bytes = readLimitedSync(place, userDataBytesMax);
+    return { place, saved: readUserData(bytes), source: undefined };
   } catch (error) {
-    const known = error instanceof CloudinitError || error instanceof TextEncodingError;
+    const known = [CloudinitError, TextEncodingError, TooLargeError].some((kind) => error instanceof kind);
     surroundings.log(
       `${known ? `${place}: ` : 'Failed fetching user-data: '}${errorMessage(error)}`,
     );

@@ -6,7 +6,7 @@ import { inMebibytes, limits } from './limits.js';
 export type ContentResult =
   { readonly ok: true; readonly bytes: Buffer } | { readonly ok: false; readonly reason: string };
 
-const complaint = `the files unpack to more than ${inMebibytes(limits.unpackedBytes)}`;
+const filesComplaint = `the files unpack to more than ${inMebibytes(limits.unpackedBytes)}`;
 
 /** Decodes the files of one config, which share a limit for what they unpack to. */
 export function contentDecoder(): (bytes: Buffer, encoding: string) => ContentResult {
@@ -23,6 +23,7 @@ export function decodeContent(
   bytes: Buffer,
   encoding: string,
   bytesMax: number = limits.unpackedBytes,
+  complaint: string = filesComplaint,
 ): ContentResult {
   switch (encoding) {
     case '':

@@ -6,6 +6,8 @@ const mebibyte = 1024 * 1024;
 export const limits = {
   /** The size of the text, also when it comes packed. */
   textBytes: mebibyte,
+  /** Any other file or response of a data source: metadata, an OVF environment, a list of SSH keys. */
+  metadataBytes: 4 * mebibyte,
   /** Lists and maps inside each other. */
   depth: 100,
   /** Uses of anchors; each counts again where an alias leads to others. */

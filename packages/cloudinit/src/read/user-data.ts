@@ -6,6 +6,9 @@ import { inMebibytes, limits } from './limits.js';
 import { markNote } from './wrapping.js';
 import type { Note } from './wrapping.js';
 
+/** Whoever reads user-data from a file or a stream stops here. */
+export const userDataBytesMax: number = limits.textBytes;
+
 export type SavedText = {
   readonly text: string;
   /** Notes on how other machines read the file. */

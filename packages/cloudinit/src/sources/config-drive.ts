@@ -1,6 +1,7 @@
 // OpenStack's config drive, mounted at a folder. (coreos-cloudinit 1.9.3, datasource/configdrive)
 import { join } from 'node:path';
 import { resolveBelow } from '@corral/units';
+import { limits } from '../read/limits.js';
 import { readIfThere, whyNotThere } from './files.js';
 import { parseJson, textAt, valueAt } from './json.js';
 import { noMetadata } from './source.js';
@@ -14,7 +15,7 @@ export function configDriveSource(folder: string): Source {
     place,
     mayAppear: true,
     whyNot: () => whyNotThere(folder),
-    userData: () => readIfThere(place) ?? Buffer.alloc(0),
+    userData: () => readIfThere(place, limits.textBytes) ?? Buffer.alloc(0),
     metadata: () => metadataOf(openstack),
   };
 }

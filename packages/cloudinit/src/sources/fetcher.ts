@@ -1,16 +1,16 @@
 // HTTP as all sources use it: one question whether a service is there, and GET with retries for what it tells.
 // (coreos-cloudinit 1.9.3, pkg/http_client.go)
-import { backoff, errorMessage, trustedCertificates, withoutPassword } from '@corral/kit';
+import { TooLargeError, backoff, errorMessage, trustedCertificates, withoutPassword } from '@corral/kit';
 import { httpExchange } from '@corral/kit/http';
 import type { HttpAnswer, HttpOptions } from '@corral/kit/http';
 import { CloudinitError } from '../read/errors.js';
+import { limits } from '../read/limits.js';
 import { proxyFrom } from './proxy.js';
 import type { Surroundings } from './source.js';
 
 export type Headers = Readonly<Record<string, string>>;
 
 const timeoutMs = 10_000;
-const bytesMax = 64 * 1024 * 1024;
 
 export class Fetcher {
   readonly #surroundings: Pick<Surroundings, 'clock' | 'log'>;
@@ -36,21 +36,26 @@ export class Fetcher {
     headers: Headers = {},
   ): Promise<string | undefined> {
     try {
-      const { status } = await this.#ask(checked(url), headers, signal);
+      const { status } = await this.#ask(checked(url), headers, limits.textBytes, signal);
       return isGood(status) ? undefined : `${withoutPassword(url)} answers ${status}`;
     } catch (error) {
-      return errorMessage(error);
+      // The source is there: waiting would not help, and reading it reports the limit.
+      return exceededLimit(error) === undefined ? errorMessage(error) : undefined;
     }
   }
 
   /** Throws CloudinitError E_NOT_FOUND for an answer of 4xx, else E_FETCH. */
-  async get(url: string, headers: Headers = {}): Promise<Buffer> {
+  async get(url: string, headers: Headers = {}, bytesMax: number = limits.metadataBytes): Promise<Buffer> {
     const { clock, log } = this.#surroundings;
     const target = checked(url);
     const pauses = backoff({ firstMs: 100, maxMs: 5_000 });
     for (let attempt = 1; attempt <= this.#attemptsMax; attempt += 1) {
       log(`Fetching data from ${withoutPassword(url)}. Attempt #${attempt}`);
-      const answer = await this.#ask(target, headers).catch((error: unknown) => {
+      const answer = await this.#ask(target, headers, bytesMax).catch((error: unknown) => {
+        const cause = exceededLimit(error);
+        if (cause !== undefined) {
+          throw new CloudinitError('E_FETCH', `${withoutPassword(url)}: ${cause.message}`, { cause });
+        }
         log(`Unable to fetch data: ${errorMessage(error)}`);
         return undefined;
       });
@@ -69,16 +74,16 @@ export class Fetcher {
   }
 
   /** Empty where the service does not know the path. */
-  async getIfThere(url: string, headers: Headers = {}): Promise<Buffer> {
+  async getIfThere(url: string, headers: Headers = {}, bytesMax?: number): Promise<Buffer> {
     try {
-      return await this.get(url, headers);
+      return await this.get(url, headers, bytesMax);
     } catch (error) {
       if (error instanceof CloudinitError && error.code === 'E_NOT_FOUND') return Buffer.alloc(0);
       throw error;
     }
   }
 
-  async #ask(url: string, headers: Headers, outer?: AbortSignal): Promise<HttpAnswer> {
+  async #ask(url: string, headers: Headers, bytesMax: number, outer?: AbortSignal): Promise<HttpAnswer> {
     const late = new AbortController();
     const why = new Error(
       `${withoutPassword(url)} did not answer within ${timeoutMs / 1_000} seconds`,
@@ -94,6 +99,10 @@ export class Fetcher {
       timer.cancel();
     }
   }
+}
+
+function exceededLimit(error: unknown): TooLargeError | undefined {
+  return error instanceof Error && error.cause instanceof TooLargeError ? error.cause : undefined;
 }
 
 function isGood(status: number): boolean {

@@ -1,11 +1,23 @@
 // Files that sources read.
-import { readFileSync, statSync } from 'node:fs';
-import { systemErrorCode } from '@corral/kit';
+import { statSync } from 'node:fs';
+import { TooLargeError, readLimitedSync, systemErrorCode } from '@corral/kit';
+import { CloudinitError } from '../read/errors.js';
+import { limits } from '../read/limits.js';
+
+/** Throws CloudinitError E_USER_DATA for a file above the limit, or the system's error. */
+export function readSourceFile(path: string, bytesMax: number): Buffer {
+  try {
+    return readLimitedSync(path, bytesMax);
+  } catch (error) {
+    if (!(error instanceof TooLargeError)) throw error;
+    throw new CloudinitError('E_USER_DATA', `${path}: ${error.message}`, { cause: error });
+  }
+}
 
 /** Undefined when there is none. */
-export function readIfThere(path: string): Buffer | undefined {
+export function readIfThere(path: string, bytesMax: number = limits.metadataBytes): Buffer | undefined {
   try {
-    return readFileSync(path);
+    return readSourceFile(path, bytesMax);
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return undefined;
     throw error;

@@ -2,6 +2,7 @@
 // know is empty. (coreos-cloudinit 1.9.3, datasource/metadata/metadata.go)
 import { withoutPassword } from '@corral/kit';
 import { parseAddress } from '../netconf/addresses.js';
+import { limits } from '../read/limits.js';
 import type { Addresses } from '../read/substitute.js';
 import type { Fetcher, Headers } from './fetcher.js';
 import { listAt, parseJson, textAt, valueAt } from './json.js';
@@ -27,7 +28,7 @@ export function serviceSource(name: ServiceName, given: string, fetcher: Fetcher
     place: withoutPassword(root + userData),
     mayAppear: true,
     whyNot: (signal) => fetcher.whyNot(root + probe, signal, headers),
-    userData: () => read(userData),
+    userData: () => fetcher.getIfThere(root + userData, headers, limits.textBytes),
     metadata: () => metadata(read),
   };
 }

@@ -1,8 +1,8 @@
 // User-data without metadata: a file, or what a URL gives, which may stand on the command line of the kernel.
-import { readFileSync } from 'node:fs';
 import { withoutPassword } from '@corral/kit';
+import { limits } from '../read/limits.js';
 import type { Fetcher } from './fetcher.js';
-import { whyNotThere, readIfThere } from './files.js';
+import { whyNotThere, readIfThere, readSourceFile } from './files.js';
 import type { Source, Surroundings } from './source.js';
 
 export function fileSource(file: string): Source {
@@ -11,7 +11,7 @@ export function fileSource(file: string): Source {
     place: file,
     mayAppear: true,
     whyNot: () => whyNotThere(file),
-    userData: () => readFileSync(file),
+    userData: () => readSourceFile(file, limits.textBytes),
   };
 }
 
@@ -21,7 +21,7 @@ export function urlSource(url: string, fetcher: Fetcher): Source {
     place: withoutPassword(url),
     mayAppear: true,
     whyNot: (signal) => fetcher.whyNot(url, signal),
-    userData: () => fetcher.get(url),
+    userData: () => fetcher.get(url, {}, limits.textBytes),
   };
 }
 
@@ -40,7 +40,7 @@ export function procCmdlineSource(
     mayAppear: false,
     // Whether somebody answers there is seen when it is asked for the user-data.
     whyNot: () => (url === '' ? `there is no ${key}=URL in ${file}` : undefined),
-    userData: () => fetcher.get(url),
+    userData: () => fetcher.get(url, {}, limits.textBytes),
   };
 }
 

@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import { decodeText, errorMessage } from '@corral/kit';
 import type { Run } from '@corral/units';
 import { decodeContent } from '../read/content.js';
+import { inMebibytes, limits } from '../read/limits.js';
 import type { Addresses } from '../read/substitute.js';
 import { parseCidr } from '../netconf/addresses.js';
 import type { Fetcher } from './fetcher.js';
@@ -17,8 +18,9 @@ type Read = (key: string) => Promise<string>;
 /** An OVF environment in a file. */
 export function ovfSource(file: string, fetcher: Fetcher): Source {
   const read = (): Read => {
+    const bytes = readIfThere(file) ?? Buffer.alloc(0);
     try {
-      return readerOf(decodeText(readIfThere(file) ?? Buffer.alloc(0)));
+      return readerOf(decodeText(bytes));
     } catch (error) {
       throw new Error(`${file}: ${errorMessage(error)}`, { cause: error });
     }
@@ -77,7 +79,9 @@ async function userDataFrom(read: Read, fetcher: Fetcher): Promise<Buffer> {
   const data = await read('coreos.config.data');
   const url = data === '' ? await read('coreos.config.url') : '';
   const bytes = url === '' ? Buffer.from(data) : await fetcher.get(url);
-  const decoded = decodeContent(bytes, await read('coreos.config.data.encoding'));
+  const encoding = await read('coreos.config.data.encoding');
+  const complaint = `it unpacks to more than ${inMebibytes(limits.textBytes)}`;
+  const decoded = decodeContent(bytes, encoding, limits.textBytes, complaint);
   if (decoded.ok) return decoded.bytes;
   throw new Error(decoded.reason);
 }

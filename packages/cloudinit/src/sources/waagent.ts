@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { decodeText, errorMessage } from '@corral/kit';
 import { parseAddress } from '../netconf/addresses.js';
+import { limits } from '../read/limits.js';
 import { readIfThere, whyNotThere } from './files.js';
 import { noMetadata } from './source.js';
 import type { Metadata, Source } from './source.js';
@@ -14,7 +15,7 @@ export function waagentSource(folder: string): Source {
     place,
     mayAppear: true,
     whyNot: () => whyNotThere(join(folder, 'provisioned')),
-    userData: () => readIfThere(place) ?? Buffer.alloc(0),
+    userData: () => readIfThere(place, limits.textBytes) ?? Buffer.alloc(0),
     metadata: () => metadataOf(join(folder, 'SharedConfig.xml')),
   };
 }

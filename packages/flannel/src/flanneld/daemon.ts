@@ -1,6 +1,6 @@
 // The parts of flanneld as one running thing, without process and signals.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { errorMessage, replaceFile } from '@corral/kit';
+import { errorMessage, readLimitedSync, replaceFile } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import type { Backend, Reach } from '../backend/backend.js';
 import { wire } from '../backend/kernel.js';
@@ -13,7 +13,7 @@ import { PacketFilter, checkMasquerading, filterPackets } from '../filter/packet
 import { LeaseKeeper } from '../lease-keeper.js';
 import type { LeaseRegistry } from '../lease-registry.js';
 import type { NetworkConfig } from '../network-config.js';
-import { parseSubnetFile, subnetFileText } from '../subnet-file.js';
+import { parseSubnetFile, subnetFileBytesMax, subnetFileText } from '../subnet-file.js';
 import type { Subnet } from '../subnet.js';
 import { waitForConfig } from './wait-for-config.js';
 
@@ -134,7 +134,7 @@ function previousSubnet(file: string): Subnet | undefined {
 
 function textOf(file: string): string | undefined {
   try {
-    return readFileSync(file, 'utf8');
+    return readLimitedSync(file, subnetFileBytesMax).toString();
   } catch {
     return undefined;
   }

@@ -1,10 +1,9 @@
 // mk-docker-opts: the options of a Docker engine, from the file that flanneld writes.
-import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { decodeText, errorMessage, replaceFile, systemErrorCode } from '@corral/kit';
+import { TooLargeError, decodeText, errorMessage, readLimitedSync, replaceFile, systemErrorCode } from '@corral/kit';
 import { dockerOptions } from '../docker-options.js';
 import { FlannelError } from '../errors.js';
-import { parseSubnetFile } from '../subnet-file.js';
+import { parseSubnetFile, subnetFileBytesMax } from '../subnet-file.js';
 
 const usage = `mk-docker-opts [-f FLANNEL-ENV-FILE] [-d DOCKER-ENV-FILE] [-i] [-c] [-m] [-k COMBINED-KEY]
 
@@ -59,8 +58,11 @@ export function runMkDockerOpts(
 
 function readSubnetFile(path: string): string {
   try {
-    return decodeText(readFileSync(path));
+    return decodeText(readLimitedSync(path, subnetFileBytesMax));
   } catch (error) {
+    if (error instanceof TooLargeError) {
+      throw new FlannelError('E_SUBNET_FILE', `${path}: ${error.message}`, { cause: error });
+    }
     if (systemErrorCode(error) !== 'ENOENT') throw error;
     const message = `there is no ${path}. flanneld writes it when this machine has a subnet`;
     throw new FlannelError('E_SUBNET_FILE', message, { cause: error });

@@ -2,7 +2,7 @@
 // look: on a unix socket, as a rule.
 import type { ServerResponse } from 'node:http';
 import type { Clock, Logger } from '@corral/kit';
-import { errorMessage, schemaless } from '@corral/kit';
+import { describeLimit, errorMessage, schemaless } from '@corral/kit';
 import fastify from 'fastify';
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Registry } from '../registry/registry.js';
@@ -78,13 +78,16 @@ export function createReportsApi(
   return app;
 }
 
+const bodyBytesMax = 1024 * 1024;
+const tooLarge = `the request body is larger than the limit of ${describeLimit(bodyBytesMax)}`;
+
 function createApp({
   version,
   logger,
 }: Pick<FleetApiOptions, 'version' | 'logger'>): FastifyInstance {
   const app = fastify({
     schemaController: schemaless,
-    bodyLimit: 1024 * 1024,
+    bodyLimit: bodyBytesMax,
     exposeHeadRoutes: false,
     forceCloseConnections: true,
     // Names that are too long get the message for names.
@@ -99,6 +102,7 @@ function createApp({
   });
   app.setNotFoundHandler((_request, reply) => send(reply, refusal(404)));
   app.setErrorHandler((error: FastifyError, request, reply) => {
+    if (error.statusCode === 413) return send(reply, refusal(413, tooLarge));
     if (error.statusCode !== undefined && error.statusCode < 500) {
       return send(reply, refusal(error.statusCode, error.message));
     }

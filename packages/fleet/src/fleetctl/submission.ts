@@ -1,6 +1,5 @@
 // Brings the units of a command to the cluster, where it does not have them yet. All are looked at before
 // the first one is sent, so that a bad file changes nothing.
-import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { decodeText, errorMessage, systemErrorCode } from '@corral/kit';
 import { unknownRequirements } from '../model/requirements.js';
@@ -11,6 +10,7 @@ import type { UnitFile } from '../model/unit-text.js';
 import { unitProblem } from '../model/validation.js';
 import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
+import { readUnitBytes } from './read-file.js';
 import { unitNameOf } from './unit-words.js';
 
 /** The states in which --replace changes a unit: submit would stop others without being asked. */
@@ -30,7 +30,7 @@ type Plan = {
 
 /** The names of the units, in order; undefined when one of them is refused, which it has said. */
 export async function submitUnits(context: Context): Promise<readonly string[] | undefined> {
-  const { command, fleet, stdout, stderr } = context;
+  const { command, fleet, signal, stdout, stderr } = context;
   const plans = new Map<string, Plan>();
   const problems: string[] = [];
   for (const word of context.words) {
@@ -44,6 +44,7 @@ export async function submitUnits(context: Context): Promise<readonly string[] |
   }
   for (const { name, known, file } of plans.values()) {
     if (file === undefined) continue;
+    signal.throwIfAborted();
     for (const option of unknownRequirements(file.options)) {
       const what = `unrecognized requirement in [X-Fleet] section: ${JSON.stringify(option)}`;
       stderr(`WARNING: Unit ${name}: ${what}\n`);
@@ -70,14 +71,14 @@ async function planUnit(context: Context, word: string): Promise<Plan | string> 
 }
 
 /** Only --replace changes it; whatever its file is like, the unit goes on without that. */
-function planKnown(
-  { command, flags, stdout, stderr }: Context,
+async function planKnown(
+  { command, flags, signal, stdout, stderr }: Context,
   word: string,
   known: UnitView,
-): Plan | string {
+): Promise<Plan | string> {
   const { name } = known;
   const kept: Plan = { name, known, file: undefined };
-  const local = findFile(word);
+  const local = await findFile(word, signal);
   if (!flags.isOn('replace')) {
     if (typeof local === 'string') stderr(`WARNING: ${local}. Unit ${name} keeps its text\n`);
     else if (isChanged(known, local)) stderr(differs(known, local));
@@ -101,12 +102,12 @@ function planKnown(
 
 /** Its own file counts first, then its template in the cluster, and the one beside it. */
 async function textOfNew(
-  { fleet, flags, stderr }: Context,
+  { fleet, flags, signal, stderr }: Context,
   word: string,
 ): Promise<UnitFile | string> {
   const name = unitNameOf(word);
   const { instance = '', template = '' } = splitUnitName(name);
-  const local = findFile(word);
+  const local = await findFile(word, signal);
   const stored = instance === '' ? undefined : await fleet.unit(template);
   if (stored === undefined || (typeof local === 'object' && !local.isTemplate)) {
     if (typeof local === 'string') return local;
@@ -145,18 +146,20 @@ type LocalFile = {
 };
 
 /** The file that a word names, or that of its template beside it; a text says why it cannot be read. */
-function findFile(word: string): LocalFile | string | undefined {
+async function findFile(word: string, signal: AbortSignal): Promise<LocalFile | string | undefined> {
   const path = withUnitType(word);
   const { instance = '', template = '' } = splitUnitName(unitNameOf(word));
-  const own = readUnitFile(path, false);
+  const own = await readUnitFile(path, false, signal);
   if (own !== undefined || instance === '') return own;
-  return readUnitFile(join(dirname(path), template), true);
+  return readUnitFile(join(dirname(path), template), true, signal);
 }
 
-function readUnitFile(path: string, isTemplate: boolean): LocalFile | string | undefined {
+async function readUnitFile(path: string, isTemplate: boolean, signal: AbortSignal): Promise<LocalFile | string | undefined> {
   try {
-    return { path, file: unitFile(parseUnitText(decodeText(readFileSync(path)))), isTemplate };
+    const text = decodeText(await readUnitBytes(path, signal));
+    return { path, file: unitFile(parseUnitText(text)), isTemplate };
   } catch (error) {
+    signal.throwIfAborted();
     if (['ENOENT', 'ENOTDIR'].includes(systemErrorCode(error) ?? '')) return undefined;
     return `${path}: ${errorMessage(error)}`;
   }

@@ -1,8 +1,9 @@
 // This machine as fleetd finds it: its id, and the address with which it reaches others.
-import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { defaultInterface, errorMessage } from '@corral/kit';
+import { TooLargeError, defaultInterface, errorMessage, readLimitedSync } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
+
+const idFileBytesMax = 64 * 1024;
 
 /** Throws FleetError E_FLEETD_CONFIG. */
 export function readMachineId(file: string): string {
@@ -15,9 +16,9 @@ export function readMachineId(file: string): string {
 
 function readText(file: string): string {
   try {
-    return readFileSync(file, 'utf8');
+    return readLimitedSync(file, idFileBytesMax).toString();
   } catch (error) {
-    throw noMachineId(errorMessage(error));
+    throw noMachineId(error instanceof TooLargeError ? `${file}: ${error.message}` : errorMessage(error));
   }
 }
 

@@ -1,6 +1,5 @@
 // The settings of fleetd as text, from its file and the environment. (fleet 1.0, fleetd/fleetd.go)
-import { readFileSync } from 'node:fs';
-import { errorMessage, systemErrorCode } from '@corral/kit';
+import { errorMessage, readLimitedSync, systemErrorCode } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -52,6 +51,7 @@ export type Settings = {
 };
 
 const defaultFile = '/etc/fleet/fleet.conf';
+const fileBytesMax = 1024 * 1024;
 const unsupported = ['verify_units', 'authorized_keys_file'];
 
 /** The environment wins over the file. Throws FleetError E_FLEETD_CONFIG for a file that cannot be read. */
@@ -82,7 +82,7 @@ export function readSettings(file: string | undefined, environment: Environment)
 
 function readFile(path: string, mayBeAbsent: boolean): string {
   try {
-    return readFileSync(path, 'utf8');
+    return readLimitedSync(path, fileBytesMax).toString();
   } catch (error) {
     if (mayBeAbsent && systemErrorCode(error) === 'ENOENT') return '';
     const message = `cannot read the configuration ${path}: ${errorMessage(error)}`;
@@ -98,7 +98,7 @@ function parseFile(text: string): readonly (readonly [string, string])[] {
   return top
     .filter((line) => line !== '' && !/^[#;]/.test(line))
     .map((line) => {
-      const [, key = '', value = ''] = /^([^=]*)=?(.*)$/.exec(line) ?? [];
+      const [, key = '', value = ''] = /^([^=]*)=?(.*)$/s.exec(line) ?? [];
       return [key.trim(), unquoted(value.trim())] as const;
     });
 }

@@ -48,7 +48,7 @@ export function parseUnitText(
         throw broken(at, `${why}. Perhaps the line before it lacks its \\ at the end`);
       }
       const first = line.slice(equals + 1);
-      const value = continued(first, lines.slice(at + 1));
+      const value = continued(first, lines, at + 1);
       options.push({ section, name: line.slice(0, equals).trim(), value: value.text });
       at += value.linesMore;
     }
@@ -88,12 +88,13 @@ function sectionName(line: string, at: number): string {
 /** A value with the lines that it goes on in; a blank line ends it. */
 function continued(
   first: string,
-  following: readonly string[],
+  lines: readonly string[],
+  next: number,
 ): { readonly text: string; readonly linesMore: number } {
   let text = first;
   let linesMore = 0;
-  for (let line = first; line.endsWith('\\') && linesMore < following.length;) {
-    line = following[linesMore] ?? '';
+  for (let line = first; line.endsWith('\\') && next + linesMore < lines.length;) {
+    line = lines[next + linesMore] ?? '';
     linesMore += 1;
     text += '\n';
     text += line;
@@ -105,7 +106,7 @@ function continued(
 /** The end of line behind a last backslash stays: without it, the next option would continue this one. */
 function normalValue(text: string): string {
   const trimmed = text.trim();
-  const isOpen = trimmed.endsWith('\\') && /\n\s*$/.test(text);
+  const isOpen = trimmed.endsWith('\\') && text.includes('\n', text.trimEnd().length);
   return isOpen ? `${trimmed}\n` : trimmed;
 }
 

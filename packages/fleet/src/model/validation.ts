@@ -14,6 +14,7 @@ export function unitProblem(name: string, options: readonly UnitOption[]): strin
   if (textProblem !== undefined) return textProblem;
   const requirements = readRequirements(name, options);
   return (
+    tooMany(requirements) ??
     unresolvable(requirements) ??
     excluded(requirements) ??
     requirements.mistakes.map((mistake) => `[X-Fleet] ${mistake}`)[0]
@@ -34,6 +35,15 @@ function problemOfText(options: readonly UnitOption[]): string | undefined {
   } catch (error) {
     return errorMessage(error);
   }
+}
+
+/** Each peer is compared with each pattern, here and whenever the engine places the unit. */
+const relationsMax = 1_000;
+
+function tooMany({ peers, conflicts, replaces }: Requirements): string | undefined {
+  const count = peers.length + conflicts.length + replaces.length;
+  if (count <= relationsMax) return undefined;
+  return `[X-Fleet] MachineOf=, Conflicts= and Replaces= have ${count} entries, more than the limit of ${relationsMax}`;
 }
 
 /** A unit that has to be with another one and must not be. */

@@ -10,6 +10,7 @@ import {
 } from 'node:fs';
 import { availableParallelism, release, totalmem } from 'node:os';
 import { matchesBelow, patternOf } from '../files/glob.js';
+import { readNodeFile } from '../files/limited.js';
 import { isThere, resolveBelow } from '../files/rooted.js';
 import { parseBoolean } from '../files/unit-file.js';
 import { isFirstBoot } from './first-boot.js';
@@ -202,7 +203,7 @@ function isRelease(text: string, root: string): boolean {
     .map((path) => resolveBelow(root, path))
     .find((path) => existsSync(path));
   if (place === undefined) return false;
-  const lines = readFileSync(place, 'utf8').split('\n');
+  const lines = readNodeFile(place, 'os-release').toString().split('\n');
   return text.split(/\s+/).every((word) => {
     const [, key = '', operator = '', wanted = ''] =
       /^(\w+)(<=|>=|<|>|==?|!=)(.*)$/.exec(word) ?? [];

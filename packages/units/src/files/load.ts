@@ -2,13 +2,13 @@
 import {
   lstatSync,
   mkdirSync,
-  readFileSync,
   readdirSync,
   readlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
 import { TextEncodingError, decodeText, errorMessage } from '@corral/kit';
+import { readNodeFile } from './limited.js';
 import { isFileName, isThere, linkAt, resolveBelow } from './rooted.js';
 import { Unit, UnitError, parseUnitFile } from './unit-file.js';
 
@@ -51,7 +51,7 @@ function readUnit(root: string, name: string): LoadedUnit {
   const assignments = parseUnitFile(text, found, onIgnored);
   for (const dropIn of others) {
     const file = readText(resolveBelow(root, dropIn), dropIn);
-    assignments.push(...parseUnitFile(file, dropIn, onIgnored));
+    for (const one of parseUnitFile(file, dropIn, onIgnored)) assignments.push(one);
   }
   return { kind: 'loaded', unit: new Unit(name, assignments, ignored), path: found };
 }
@@ -79,7 +79,7 @@ export function realName(root: string, name: string): string {
 /** The text of a unit file or an environment file, whatever editor saved it. `path` is what an error names. */
 export function readText(place: string, path: string): string {
   try {
-    return decodeText(readFileSync(place));
+    return decodeText(readNodeFile(place, path));
   } catch (cause) {
     if (!(cause instanceof TextEncodingError)) throw cause;
     throw new UnitError('E_UNIT_FILE', `${path}: ${cause.message}`, { cause });

@@ -96,16 +96,19 @@ export class Unit {
   readonly assignments: readonly Assignment[];
   /** Lines of its files that were ignored. */
   readonly ignored: readonly string[];
-  /** By key: a service is asked for a hundred, and has a few. */
-  readonly #byKey = new Map<string, Assignment[]>();
+  /** The values since the last reset, by section and key. */
+  readonly #values = new Map<string, Map<string, Assignment[]>>();
 
   constructor(name: string, assignments: readonly Assignment[], ignored: readonly string[] = []) {
     this.name = name;
     this.assignments = assignments;
     this.ignored = ignored;
     for (const one of assignments) {
-      const others = this.#byKey.get(one.key);
-      if (others === undefined) this.#byKey.set(one.key, [one]);
+      const section = this.#values.get(one.section) ?? new Map<string, Assignment[]>();
+      this.#values.set(one.section, section);
+      const others = section.get(one.key);
+      if (one.value === '') section.delete(one.key);
+      else if (others === undefined) section.set(one.key, [one]);
       else others.push(one);
     }
   }
@@ -117,15 +120,7 @@ export class Unit {
 
   /** All values since the last reset. */
   list(section: string, key: string): readonly Assignment[] {
-    const all = this.#byKey.get(key);
-    if (all === undefined) return [];
-    let values: Assignment[] = [];
-    for (const one of all) {
-      if (one.section !== section) continue;
-      if (one.value === '') values = [];
-      else values.push(one);
-    }
-    return values;
+    return this.#values.get(section)?.get(key) ?? [];
   }
 
   /** Words of a list option such as After= or WantedBy=. */

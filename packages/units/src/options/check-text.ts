@@ -57,22 +57,23 @@ export function checkUnitText(name: string, text: string, isWhole: boolean): rea
   const sections = knownSections(type);
   // Files of systemd-networkd have other options.
   if (sections === undefined) return flaws.slice(0, flawsMax);
+  const add = (more: readonly UnitFlaw[]): void => void flaws.push(...more.slice(0, flawsMax));
   const told = new Set<string>();
   for (const one of assignments) {
     if (flaws.length >= flawsMax) break;
     if (one.section.startsWith('X-') || one.key.startsWith('X-')) continue;
-    if (sections[one.section] !== undefined) flaws.push(...flawsOf(one, sections));
+    if (sections[one.section] !== undefined) add(flawsOf(one, sections));
     else if (!told.has(one.section)) {
       flaws.push(sectionFlaw(one.section, text, unknownSection(one.section, type, sections)));
       told.add(one.section);
     }
   }
   const unit = new Unit(name, assignments);
-  if (type === 'service') flaws.push(...valuesOf(unit));
+  if (type === 'service') add(valuesOf(unit));
   // A misspelt [Service] has the command.
-  if (type === 'service' && isWhole && told.size === 0) flaws.push(...missing(unit, text));
-  if (type === 'timer') flaws.push(...timesOf(assignments));
-  if (type === 'mount') flaws.push(...misnamed(unit));
+  if (type === 'service' && isWhole && told.size === 0) add(missing(unit, text));
+  if (type === 'timer') add(timesOf(assignments));
+  if (type === 'mount') add(misnamed(unit));
   return flaws.slice(0, flawsMax);
 }
 

@@ -146,13 +146,14 @@ export function parseEnvironmentFile(text: string): readonly (readonly [string, 
   while (at < text.length) {
     const end = text.indexOf('\n', at);
     const line = text.slice(at, end < 0 ? text.length : end);
-    const name = /^\s*([^#;=\s][^=]*?)\s*=[ \t]*/.exec(line);
-    if (/^\s*([#;]|$)/.test(line) || name === null) {
+    const [head, written = ''] = /^([^=]*)=[ \t]*/.exec(line) ?? [];
+    const name = written.trim();
+    if (head === undefined || /^([#;]|$)/.test(name)) {
       at = end < 0 ? text.length : end + 1;
       continue;
     }
-    const [value, next] = readValue(text, at + name[0].length);
-    if (/^[A-Za-z_]\w*$/.test(name[1] ?? '')) pairs.push([name[1] ?? '', value]);
+    const [value, next] = readValue(text, at + head.length);
+    if (/^[A-Za-z_]\w*$/.test(name)) pairs.push([name, value]);
     at = next;
   }
   return pairs;
@@ -164,6 +165,8 @@ function readValue(text: string, at: number): readonly [string, number] {
   let quote = '';
   /** Blanks at the end are dropped unless a quote or an escape made them. */
   let kept = 0;
+  /** The length of the value up to its last character that is not a space. */
+  let filled = 0;
   let i = at;
   for (; i < text.length; i += 1) {
     const char = text[i] ?? '';
@@ -183,12 +186,13 @@ function readValue(text: string, at: number): readonly [string, number] {
       break;
     } else if (
       (char === '"' || char === "'") &&
-      value.slice(kept).trim() === '' &&
+      filled <= kept &&
       isStart(text, at, i)
     ) {
       quote = char;
     } else {
       value += char;
+      if (char.trim() !== '') filled = value.length;
     }
   }
   const tail = value.slice(kept).trimEnd();

@@ -40,7 +40,7 @@ export function ignoredOptions(unit: Unit): readonly string[] {
     } else if (isRefused(one) || (actions.has(key) && ['', 'none'].includes(one.value))) {
       // It was set and taken back, or asks for nothing.
     } else if (options.has(key)) {
-      warnings.push(...ignoredNames(one).map(({ message }) => `${where}: ${message}`));
+      for (const { message } of ignoredNames(one)) warnings.push(`${where}: ${message}`);
     } else if (!isCheck(section, key)) {
       warnings.push(`${where}: ${unknownOption(one, unit.assignments[index - 1], sections)}`);
     } else if (!isKnownCheck(key.replace(/^(Condition|Assert)/, ''))) {

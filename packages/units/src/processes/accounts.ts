@@ -1,5 +1,5 @@
 // The users and groups of a root: whom User= and Group= name. (passwd(5), group(5), systemd.exec(5))
-import { readFileSync } from 'node:fs';
+import { readNodeFile } from '../files/limited.js';
 import { isThere, resolveBelow } from '../files/rooted.js';
 import { CannotRun } from './cannot-run.js';
 
@@ -56,7 +56,7 @@ function findUser(root: string, user: string): Account {
 function findLine(root: string, file: string, wanted: string): readonly string[] | undefined {
   const place = resolveBelow(root, file);
   if (!isThere(place)) return undefined;
-  const lines = readFileSync(place, 'utf8')
+  const lines = readNodeFile(place, file).toString()
     .split('\n')
     .map((line) => line.split(':'))
     .filter(([name, , id]) => name !== '' && isNumber(id ?? ''));

@@ -1,8 +1,8 @@
 // The main process of a service: when it is up, as Type= says; which one it is where it forks; and whether
 // it says in time that it lives. (systemd.service(5), Type=, PIDFile=, WatchdogSec=; sd_notify(3))
-import { readFileSync } from 'node:fs';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
+import { readNodeFile } from '../files/limited.js';
 import { resolveBelow } from '../files/rooted.js';
 import { UnitError } from '../files/unit-file.js';
 import type { ExecLine } from '../options/command-line.js';
@@ -183,7 +183,7 @@ export class MainProcess {
 
 function readNumber(place: string): number | undefined {
   try {
-    const text = readFileSync(place, 'utf8').trim();
+    const text = readNodeFile(place, place).toString().trim();
     return /^\d+$/.test(text) ? Number(text) : undefined;
   } catch {
     return undefined;

@@ -10,7 +10,7 @@ import {
   shownFindings,
 } from '@corral/cloudinit';
 import type { Check, CheckedFile, Release } from '@corral/cloudinit';
-import { ClusterError, TextEncodingError, escapeControls, exitCodes } from '@corral/kit';
+import { ClusterError, TextEncodingError, TooLargeError, escapeControls, exitCodes } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { show, colours } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
@@ -81,6 +81,7 @@ async function checkFile(
 
 /** Bytes that are no text are a mistake in the file, too; undefined for a file that is not there. */
 function unreadable(cause: unknown): Check | undefined {
+  if (cause instanceof TooLargeError) return invalid(cause.message, { line: 1, column: 1 }, 'limit');
   if (!(cause instanceof TextEncodingError) && !(cause instanceof CloudinitError)) return undefined;
   const { line = 1, column = 1 } = cause.details as {
     readonly line?: number;
@@ -89,10 +90,10 @@ function unreadable(cause: unknown): Check | undefined {
   return invalid(cause.message.replace(/^line \d+, column \d+: /, ''), { line, column });
 }
 
-function invalid(message: string, { line, column } = { line: 0, column: 0 }): Check {
+function invalid(message: string, { line, column } = { line: 0, column: 0 }, rule: 'syntax' | 'limit' = 'syntax'): Check {
   const place = { line, column, referenceLine: line };
   const finding = {
-    rule: 'syntax',
+    rule,
     severity: 'error',
     ...place,
     message,

@@ -60,7 +60,8 @@ export async function runPlan(name: string, flags: PlanFlags, context: Context):
   const steps = planCloudConfig(config, chosen.addresses, { onFailure: () => undefined });
   const written = explainWritten(config, chosen.addresses);
   const filled = { file: file.file, text: substitute(file.text, chosen.addresses) };
-  const own = (text: string): string => hideSecrets(inOwnPlaces(text, filled, written));
+  const inOwnPlaces = placeTranslator(filled, written);
+  const own = (text: string): string => hideSecrets(inOwnPlaces(text));
   const units = runtime === 'process' ? await forecastUnits(steps, config.hostname) : [];
   const plan: FilePlan = {
     schema: 1,
@@ -176,21 +177,27 @@ function detailsOf({ settings = [], content, base64 }: PlannedStep): readonly st
 
 /** By the index of the last step that is about the unit. */
 function notesOf({ steps, units }: FilePlan): ReadonlyMap<number, readonly string[]> {
-  return new Map(
-    units.map((unit) => [steps.findLastIndex((step) => isAbout(step, unit)), noteWords(unit)]),
-  );
+  const last = lastStepOfUnits(steps);
+  return new Map(units.map((unit) => [last.get(unit.name) ?? -1, noteWords(unit)]));
 }
 
 /** Notes on units that no step names, unless the units that need them have the same. */
 function othersOf({ steps, units }: FilePlan): readonly string[] {
+  const last = lastStepOfUnits(steps);
+  const needed = new Set(
+    units.flatMap(({ reason = '' }) => [...reason.matchAll(/needs ([^\s,]+)/g)].map(([, name]) => name)),
+  );
   return units
-    .filter((unit) => !steps.some((step) => isAbout(step, unit)))
-    .filter(({ name }) => !units.some(({ reason = '' }) => reason.includes(`needs ${name}`)))
+    .filter(({ name }) => !last.has(name) && !needed.has(name))
     .flatMap((unit) => noteWords(unit).map((words) => `${unit.name} ${words}`));
 }
 
-function isAbout({ kind, subject }: ExplainedStep, { name }: RehearsedUnit): boolean {
-  return subject === name && !['user', 'ssh-keys', 'file', 'hostname'].includes(kind);
+/** The index of the last step about each unit, by the name of the unit. */
+function lastStepOfUnits(steps: readonly ExplainedStep[]): ReadonlyMap<string, number> {
+  const others = ['user', 'ssh-keys', 'file', 'hostname'];
+  return new Map(
+    steps.flatMap(({ kind, subject }, index) => (others.includes(kind) ? [] : [[subject, index] as const])),
+  );
 }
 
 function noteWords({ state, reason = '', warnings }: RehearsedUnit): readonly string[] {
@@ -217,17 +224,26 @@ type Written = ReturnType<typeof explainWritten>;
 const place = /(\/(?:etc|run)\/systemd\/[^\s:]+):(\d+)/g;
 
 /**
- * `text` with "FILE:LINE" for each "/etc/systemd/system/UNIT:LINE" that the file has word for word: there its
- * author mends it.
+ * The function replaces "/etc/systemd/system/UNIT:LINE" with "FILE:LINE" where the file contains that line verbatim,
+ * since that is where its author fixes it.
  */
-function inOwnPlaces(text: string, { file, text: source }: UserFile, written: Written): string {
-  const lines = source.split('\n').map((line) => line.trim());
-  return text.replace(place, (whole, path: string, line: string) => {
-    const from = written.findLast(({ step }) => step.file?.path === path);
-    const wanted = from?.bytes?.toString().split('\n')[Number(line) - 1]?.trim() ?? '';
+function placeTranslator({ file, text: source }: UserFile, written: Written): (text: string) => string {
+  const numbers = new Map<string, number[]>();
+  for (const [index, line] of source.split('\n').entries()) {
+    const known = numbers.get(line.trim()) ?? [];
+    if (known.push(index + 1) === 1) numbers.set(line.trim(), known);
+  }
+  const byPath = new Map(written.map((one) => [one.step.file?.path, one]));
+  const contents = new Map<string, readonly string[]>();
+  const translate = (whole: string, path: string, line: string): string => {
+    const from = byPath.get(path);
+    const lines = contents.get(path) ?? from?.bytes?.toString().split('\n') ?? [];
+    contents.set(path, lines);
+    const wanted = lines[Number(line) - 1]?.trim() ?? '';
     const first = from?.step.line ?? null;
     if (wanted === '' || first === null) return whole;
-    const at = lines.indexOf(wanted, first - 1);
-    return at === -1 ? whole : `${file}:${at + 1}`;
-  });
+    const at = numbers.get(wanted)?.find((number) => number >= first);
+    return at === undefined ? whole : `${file}:${at}`;
+  };
+  return (text) => text.replace(place, translate);
 }

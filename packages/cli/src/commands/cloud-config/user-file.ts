@@ -1,14 +1,14 @@
 // The cloud-configs that a command is given: read from a file or from stdin, with addresses in place.
-import { readFile } from 'node:fs/promises';
 import { isIPv4 } from 'node:net';
 import { resolve } from 'node:path';
-import { buffer } from 'node:stream/consumers';
-import { checkUserData, parseUserData, substitute, readUserData } from '@corral/cloudinit';
+import { checkUserData, parseUserData, substitute, readUserData, userDataBytesMax } from '@corral/cloudinit';
 import type { Addresses, CloudConfig, SavedText } from '@corral/cloudinit';
 import {
   ClusterError,
+  collectLimited,
   errorMessage,
   escapeControls,
+  readLimited,
   shellWord,
   systemErrorCode,
 } from '@corral/kit';
@@ -60,9 +60,9 @@ export async function readUserFile(name: string, context: Context): Promise<Requ
 
 async function bytesOf(name: string, { ends, folder }: Context): Promise<Buffer> {
   if (name === '') throw new UsageError("'' names no file");
-  if (name !== '-') return readFile(resolve(folder, name));
+  if (name !== '-') return readLimited(resolve(folder, name), userDataBytesMax);
   if (ends.stdin === undefined) throw new UsageError('-: there is nothing on stdin');
-  return buffer(ends.stdin);
+  return collectLimited(ends.stdin, userDataBytesMax);
 }
 
 /** Throws UsageError for what is no address. */

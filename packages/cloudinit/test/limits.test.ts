@@ -1,0 +1,85 @@
+// Every source of user-data and metadata is read only up to its limit.
+import { gzipSync } from 'node:zlib';
+import { describe, expect, it } from 'vitest';
+import { checkUserData } from '../src/check/check.js';
+import { renderPretty } from '../src/check/findings.js';
+import { applyOn, machineAt, runProgram } from './support/program.js';
+import { localService } from './support/servers.js';
+import { put, temporaryFolder } from './support/temporary.js';
+
+const mebibyte = 1024 * 1024;
+const configOf = (bytes: number): string => '#cloud-config\n#'.padEnd(bytes, 'x');
+const tooLarge = configOf(mebibyte + 1);
+
+describe('user-data', () => {
+  it('in a file may have exactly 1 MiB', async () => {
+    using folder = temporaryFolder();
+    const fits = put(folder.path, 'a.yaml', configOf(mebibyte));
+    const large = put(folder.path, 'b.yaml', tooLarge);
+
+    expect(await runProgram(['-validate', `-from-file=${fits}`])).toMatchObject({ code: 0, stderr: '' });
+    expect(await runProgram(['-validate', `-from-file=${large}`])).toMatchObject({
+      code: 1,
+      stderr: `${large}: larger than the limit of 1 MiB\n`,
+    });
+  });
+
+  it.each([
+    ['-from-configdrive=@', 'openstack/latest/user_data'],
+    ['-from-waagent=@', 'CustomData'],
+  ])('of %s is refused above 1 MiB', async (flag, path) => {
+    const { code, stderr } = await applyOn({ [path]: tooLarge, provisioned: '' }, flag);
+
+    expect(stderr).toContain(`@/${path}: larger than the limit of 1 MiB`);
+    expect(code).toBe(1);
+  });
+
+  it.each([
+    ['-from-url', ''],
+    ['-from-ec2-metadata', '2009-04-04/user-data'],
+  ])('of %s is refused above 1 MiB, without retries', async (flag, path) => {
+    await using service = await localService((asked) => (asked === `/${path}` ? tooLarge : ''));
+    const machine = machineAt('/nonexistent');
+
+    const { code, stderr } = await runProgram(['-validate', `${flag}=${service.root}`], {}, machine);
+
+    expect(stderr).toContain(`${service.root}${path}: larger than the limit of 1 MiB`);
+    expect(stderr).not.toContain('Attempt #2');
+    expect(code).toBe(1);
+  });
+
+  it('in an OVF environment is not unpacked beyond 1 MiB', async () => {
+    const property = (key: string, value: string): string =>
+      `<Property key="guestinfo.coreos.config.${key}" value="${value}"/>`;
+    const data = property('data', gzipSync(tooLarge).toString('base64'));
+    const xml = `<E><PropertySection>${data}${property('data.encoding', 'gzip+base64')}</PropertySection></E>`;
+
+    const { code, stderr } = await applyOn({ 'ovf.xml': xml }, '-from-vmware-ovf-env=@/ovf.xml');
+
+    expect(stderr).toContain('it unpacks to more than 1 MiB');
+    expect(code).toBe(1);
+  });
+});
+
+it.each([
+  ['-from-configdrive=@', 'openstack/latest/meta_data.json'],
+  ['-from-waagent=@', 'SharedConfig.xml'],
+  ['-from-vmware-ovf-env=@/ovf.xml', 'ovf.xml'],
+])('metadata of %s is refused above 4 MiB', async (flag, path) => {
+  const { code, stderr } = await applyOn({ [path]: ' '.repeat(4 * mebibyte + 1), provisioned: '' }, flag);
+
+  expect(stderr).toContain(`@/${path}: larger than the limit of 4 MiB`);
+  expect(code).toBe(1);
+});
+
+it('a finding in a very long line shows only its surroundings', () => {
+  const padding = 'x'.repeat(5_000);
+  const text = `#cloud-config\n{hostname: ${padding}, wrong: 1, manage_etc_hosts: ${padding}}\n`;
+
+  const [shown = ''] = checkUserData(text).findings.map((one) => renderPretty(one, text, 'a.yaml'));
+
+  const [head, , source = '', mark = ''] = shown.split('\n');
+  expect(head).toBe('a.yaml:2:5014  error: unrecognized key "wrong"');
+  expect(source).toMatch(/^ {2}2 \| …x{77}, wrong: 1, manage_etc_hosts: x+…$/);
+  expect(mark.indexOf('^^^^^')).toBe(source.indexOf('wrong'));
+});

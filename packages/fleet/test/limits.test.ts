@@ -1,0 +1,77 @@
+// What users hand to fleetctl and fleetd has a size limit, and below it is read in one pass.
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { readMachineId } from '../src/fleetd/machine.js';
+import { readSettings } from '../src/fleetd/settings.js';
+import { parseUnitText } from '../src/model/unit-text.js';
+import { unitProblem } from '../src/model/validation.js';
+import { World } from './support/fleetctl-world.js';
+import { newFolder } from './support/folder.js';
+import { useStore } from './support/store.js';
+
+const mebibyte = 1024 * 1024;
+const client = useStore();
+
+describe('a cluster', () => {
+  let world: World;
+  beforeEach(async () => {
+    world = await World.start(client());
+  });
+  afterEach(() => world.close());
+
+  it('gets no unit file above 1 MiB from fleetctl', async () => {
+    world.write('a.service', '/bin/a', '# a comment\n'.repeat(100_000));
+
+    const { code, stderr } = await world.run('submit ./a.service');
+
+    expect(stderr).toBe(`${world.folder}/a.service: larger than the limit of 1 MiB\n`);
+    expect(code).toBe(1);
+  });
+
+  it('gets nothing from a fleetctl that is interrupted while it reads a pipe', async () => {
+    const path = join(world.folder, 'a.service');
+    execFileSync('mkfifo', [path]);
+    const interrupted = new AbortController();
+
+    const running = world.run('submit ./a.service', { signal: interrupted.signal });
+    // Opening for writing waits until fleetctl reads.
+    const pipe = await open(path, 'w');
+    interrupted.abort();
+    const { code } = await running;
+    await pipe.close();
+
+    expect([code, await world.textOf('a.service')]).toEqual([130, undefined]);
+  });
+
+  it('refuses a request body above 1 MiB, and names the limit', async () => {
+    const headers = { 'Content-Type': 'application/json', 'Content-Length': String(mebibyte + 1) };
+
+    const { status, body } = await world.api.ask('PUT', '/fleet/v1/units/a.service', { headers, body: '{' });
+
+    expect(body).toContain('the request body is larger than the limit of 1 MiB');
+    expect(status).toBe(413);
+  });
+});
+
+it('a unit with 300,000 options is parsed', () => {
+  expect(parseUnitText(`[Service]\n${'A=\n'.repeat(300_000)}`)).toHaveLength(300_000);
+});
+
+it('a unit may name 1,000 other units in [X-Fleet]', () => {
+  const problemOf = (count: number): string | undefined =>
+    unitProblem('a.service', parseUnitText(`[X-Fleet]\n${'Conflicts=b.service\n'.repeat(count)}`));
+
+  expect(problemOf(1_000)).toBeUndefined();
+  expect(problemOf(1_001)).toContain('have 1001 entries, more than the limit of 1000');
+});
+
+it('fleetd refuses a configuration above 1 MiB, and a machine ID file above 64 KiB', () => {
+  const file = join(newFolder(), 'file');
+  writeFileSync(file, 'a'.repeat(mebibyte + 1));
+
+  expect(() => readSettings(file, {})).toThrow(`${file}: larger than the limit of 1 MiB`);
+  expect(() => readMachineId(file)).toThrow(`${file}: larger than the limit of 64 KiB`);
+});

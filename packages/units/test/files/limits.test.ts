@@ -1,0 +1,43 @@
+// Files of units have a size limit, and below it any content is read in one pass.
+import { expect, it } from 'vitest';
+import { loadUnit } from '../../src/files/load.js';
+import { checkUnitText } from '../../src/options/check-text.js';
+import { parseEnvironmentFile } from '../../src/options/command-line.js';
+import { ignoredOptions } from '../../src/options/known-options.js';
+import { nodeRoot } from '../node-root.js';
+
+const service = '[Service]\nExecStart=/bin/true\n';
+
+it.each(['a.service', 'a.service.d/10.conf'])('%s is refused above 4 MiB', async (name) => {
+  await using node = nodeRoot();
+  node.put('etc/systemd/system/a.service', service);
+  node.put(`etc/systemd/system/${name}`, `${service}#`.padEnd(4 * 1024 * 1024 + 1, 'x'));
+
+  expect(() => loadUnit(node.path, 'a.service')).toThrow(
+    `/etc/systemd/system/${name}: larger than the limit of 4 MiB`,
+  );
+});
+
+it('a drop-in may have more options and names than a call has arguments', async () => {
+  await using node = nodeRoot();
+  node.put('etc/systemd/system/a.service', service);
+  const names = `[Unit]\nAfter=${'a '.repeat(200_000)}\n`;
+  node.put('etc/systemd/system/a.service.d/10.conf', `${names}[Service]\n${'Nice=x\n'.repeat(200_000)}`);
+
+  const loaded = loadUnit(node.path, 'a.service');
+
+  const unit = loaded.kind === 'loaded' ? loaded.unit : undefined;
+  expect(unit?.list('Service', 'Nice')).toHaveLength(200_000);
+  expect(unit && ignoredOptions(unit)).toHaveLength(200_000);
+  expect(checkUnitText('a.service', names, false)).toHaveLength(20);
+});
+
+it('an environment file with long runs of spaces and quotes is read', () => {
+  const quotes = '"'.repeat(1_000_000);
+  const text = `a${' '.repeat(1_000_000)}b\nA=x${quotes}\nB = "c d" \n`;
+
+  expect(parseEnvironmentFile(text)).toEqual([
+    ['A', `x${quotes}`],
+    ['B', 'c d'],
+  ]);
+});
