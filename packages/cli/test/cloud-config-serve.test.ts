@@ -18,7 +18,7 @@ async function serve(
     environment: { PATH, DISPLAY: ':0' },
     signal: ending.signal,
     onStderr: (text) => {
-      if (text.includes('Ctrl-C ends')) work = meanwhile().finally(() => ending.abort());
+      if (text.includes('press Ctrl-C to stop it')) work = meanwhile().finally(() => ending.abort());
     },
   });
   await work;
@@ -51,13 +51,13 @@ it('says that there is no browser, and who else can use the page', async () => {
   const { stderr, stdout } = await serve(['--open', '--host', '0.0.0.0', '-o', 'json']);
 
   const { url } = JSON.parse(stdout) as { readonly url: string };
-  expect(stderr).toContain(`no browser could be started here: open ${url} yourself`);
-  expect(stderr).toContain('warning: everybody who reaches this address can use the page');
+  expect(stderr).toContain(`could not start a browser: open ${url} manually`);
+  expect(stderr).toContain('warning: anyone who can reach this address can use the validator');
 });
 
 it('refuses what is no port', async () => {
   const { code, stderr } = await serve(['--port', '80a']);
 
   expect(code).toBe(2);
-  expect(stderr).toContain('--port 80a is no port: give a number up to 65535');
+  expect(stderr).toContain('--port 80a is not a valid port: use a number up to 65535');
 });

@@ -61,7 +61,7 @@ describe('check', () => {
     const json = await run('check', 'a.yaml', '-o', 'json');
 
     expect(stdout.match(/unrecognized key/g)).toHaveLength(1);
-    expect(stdout).toMatch(/\n {2}29 more like this in lines 3, 4, .*, 31\n/);
+    expect(stdout).toMatch(/\n {2}29 more like this on lines 3, 4, .*, 31\n/);
     expect(stdout).toMatch(/\na\.yaml is not valid \(30 errors, 29 warnings\)\n$/);
     expect(json.stdout.match(/unrecognized key/g)).toHaveLength(30);
   });
@@ -84,7 +84,7 @@ describe('check', () => {
     expect([usual.code, usual.stdout]).toEqual([0, expect.stringContaining('a.yaml:1:1  warning')]);
     expect((await run('check', 'a.yaml', '--rules', '1.14')).code).toBe(8);
     expect((await run('check', 'a.yaml', '--rules', '2')).stderr).toContain(
-      '1.9.3 and 1.14 are there',
+      'must be 1.9.3 or 1.14',
     );
   });
 
@@ -134,7 +134,7 @@ describe('check', () => {
     expect([folder.code, folder.stderr]).toEqual([
       8,
       expect.stringMatching(
-        /files\/ is a folder[^]*fix {5}corral cloud-config check files\/\*\.yaml\n/,
+        /files\/ is a directory[^]*fix {5}corral cloud-config check files\/\*\.yaml\n/,
       ),
     ]);
     expect([gone.code, gone.stderr]).toEqual([8, expect.stringContaining('cannot read gone.yaml')]);
@@ -147,8 +147,8 @@ describe('plan', () => {
     const { code, stdout, stderr } = await run('plan', 'a.yaml');
 
     expect([code, stderr]).toEqual([0, '']);
-    expect(stdout).toContain('What a process node does with a.yaml, if its address is 192.0.2.1');
-    expect(stdout).toContain('\n   2  is called n1\n');
+    expect(stdout).toContain('What a process node does with a.yaml, assuming the address 192.0.2.1');
+    expect(stdout).toContain('\n   2  sets the host name to n1\n');
     expect(stdout).toContain('\n   4  writes /etc/motd (0640, root, 5 B)\n');
     expect(stdout).toContain('\n        listen-client-urls  http://192.0.2.1:2379\n');
     expect(stdout).toMatch(/\n {2}10 {2}starts docker\.service\n {8}is skipped: plain processes/);
@@ -179,8 +179,8 @@ describe('plan', () => {
   });
 
   it.each([
-    [['--role', 'leader'], '--role leader: central and worker are there'],
-    [['--runtime', 'vm'], '--runtime vm: process and docker are there'],
+    [['--role', 'leader'], '--role leader: must be central or worker'],
+    [['--runtime', 'vm'], '--runtime vm: must be process or docker'],
     [['--address', '10.0.0'], '--address 10.0.0: an IPv4 address'],
   ])('refuses %j', async (words, message) => {
     const { code, stderr } = await world({ 'a.yaml': good }).run('plan', 'a.yaml', ...words);
@@ -224,7 +224,7 @@ describe('render', () => {
     expect(text).toEqual({
       code: 0,
       stdout: good.replace('$private_ipv4', '192.0.2.1'),
-      stderr: '192.0.2.1 stands for the address of the node; --address gives another\n',
+      stderr: 'using 192.0.2.1 as the node address; set it with --address\n',
     });
     expect(files).toEqual({ code: 0, stdout: '', stderr: '' });
     expect(readFileSync(join(home, 'root/etc/motd'), 'utf8')).toBe('hello');
@@ -251,8 +251,8 @@ describe('diff', () => {
 ~ host name: n1 → n2
 ~ file /etc/motd
     @@ -1 +1 @@
-    -hello (without an end of line)
-    +goodbye (without an end of line)
+    -hello (no newline at end of file)
+    +goodbye (no newline at end of file)
 `);
     const json = await run('diff', 'a.yaml', 'b.yaml', '-o', 'json');
     expect(json.code).toBe(1);

@@ -71,7 +71,7 @@ describe('fleetctl against the cluster', () => {
       stderr: 'Unit none.service not found\n',
     });
     expect((await fleetctl('--endpoint=http://127.0.0.1:1 list-units')).stderr).toMatch(
-      /^E_USAGE \(2\) {2}--endpoint leads to another fleet/,
+      /^E_USAGE \(2\) {2}--endpoint is not allowed: corral fleetctl always connects/,
     );
   });
 
@@ -110,7 +110,7 @@ describe('units of fleet', () => {
     expect(there).toMatchObject({ code: 0, stdout: 'unit/web@1=running\n' });
     expect(nowhere.code).toBe(6);
     expect(nowhere.stderr).toContain(
-      'web@2.service is on no node: no machine can take it. n1: it conflicts with web@1.service',
+      'web@2.service is on no node: no machine can run it. n1: it conflicts with web@1.service',
     );
     expect(typo.code).toBe(2);
   });

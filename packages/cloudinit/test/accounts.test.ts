@@ -58,11 +58,11 @@ describe('a new user', () => {
     ['{name: ../b}', "line 2: Failed creating user '../b': invalid user name '../b'"],
     [
       '{name: b, gecos: "x:0:0"}',
-      'line 2: Failed creating user \'b\': invalid gecos: it has a ":" or a line end',
+      'line 2: Failed creating user \'b\': invalid gecos: it contains ":" or a line break',
     ],
     [
       '{name: b, passwd: "x\\nroot::"}',
-      'line 2: Failed creating user \'b\': invalid passwd: it has a ":" or a line end',
+      'line 2: Failed creating user \'b\': invalid passwd: it contains ":" or a line break',
     ],
   ])('%s is refused', async (user, message) => {
     using folder = temporaryFolder();
@@ -112,13 +112,13 @@ describe('SSH keys', () => {
 
   it.each([
     ['ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f', undefined],
-    ['ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDx0 me@laptop', 'its end is missing'],
-    ['ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAABAQC7', 'its end is missing'],
-    ['ssh-rsa AAAAB3NzaC1yc2EAA', 'its end is missing'],
-    ['ssh-rsa AAAA', 'its data do not begin with its type'],
+    ['ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDx0 me@laptop', 'the key is truncated'],
+    ['ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAABAQC7', 'the key is truncated'],
+    ['ssh-rsa AAAAB3NzaC1yc2EAA', 'the key is truncated'],
+    ['ssh-rsa AAAA', 'the key data does not match the key type'],
     ['ssh-rsa 121313dqx1e123e12… user@my_mac', '"121313dqx1e123e12…" is not base64'],
-    ['hello', '"hello" is no key type'],
-    ['ssh-rsa AAAAC3NzaC1lZDI1NTE5AAAAIDx0', 'its data do not begin with its type'],
+    ['hello', '"hello" is not a key type'],
+    ['ssh-rsa AAAAC3NzaC1lZDI1NTE5AAAAIDx0', 'the key data does not match the key type'],
   ])('%s is judged: %s', (key, why) => {
     expect(whyNoKey(key)).toBe(why);
   });

@@ -9,51 +9,51 @@ const unit = JSON.stringify('[Service]\nExecStart=/bin/a\n');
 
 describe('a finding of the original has a hint', () => {
   it.each([
-    ['coreos: {users: [{name: demo}]}\n', '2:10 it belongs at the left edge'],
-    ['units: []\n', '2:1 it belongs below "coreos:"'],
-    ['coreos:\n  etcd2:\n    units: []\n', '4:5 it belongs below "coreos:"'],
-    ['passwd: {users: []}\n', '2:1 a cloud-config has "users:" at the left edge'],
-    ['runcmd: []\n', "2:1 a key of other systems' cloud-init, which CoreOS does not have"],
+    ['coreos: {users: [{name: demo}]}\n', '2:10 it belongs at the top level'],
+    ['units: []\n', '2:1 it belongs under "coreos:"'],
+    ['coreos:\n  etcd2:\n    units: []\n', '4:5 it belongs under "coreos:"'],
+    ['passwd: {users: []}\n', '2:1 a cloud-config uses "users:" at the top level'],
+    ['runcmd: []\n', "2:1 this cloud-init key is for other systems; CoreOS doesn't support it"],
     [
       '\u00a0\u00a0hostname: a\n',
-      '2:1 a no-break space (U+00A0) stands in this key: type it again',
+      '2:1 a no-break space this key contains (U+00A0): retype it',
     ],
-    ['hostname: #NAME\n', '2:1 it is empty: "#" begins a comment'],
+    ['hostname: #NAME\n', '2:1 it is empty: "#" starts a comment'],
     ['hostname:\n', '2:1 it is empty'],
     [
       'users:\n  - name: a\n    groups: wheel\n',
-      '4:5 write a list: one line for each, with "- " in front. As it stands it does not count',
+      '4:5 write a list: one item per line, each starting with "- ". The current value is ignored',
     ],
     [
       'users:\n  - name: a\n    system: "true"\n',
-      '4:5 write it without quotes. As it stands it does not count',
+      '4:5 write it without quotes. The current value is ignored',
     ],
     [
       'coreos:\n  etcd2:\n    heartbeat-interval: fast\n',
-      '4:5 write a whole number. As it stands it does not count',
+      '4:5 write a whole number. The current value is ignored',
     ],
     [
       'coreos:\n  etcd2:\n    heartbeat-interval: 99.5\n',
-      '4:5 write a whole number: it counts as 99',
+      '4:5 write a whole number: this value is read as 99',
     ],
     [
       'coreos:\n  units:\n    - name: a.service\n      enable: 1\n',
-      '5:7 write true or false. As it stands it does not count',
+      '5:7 write true or false. The current value is ignored',
     ],
     [
       'coreos:\n  units:\n    - a.service\n',
-      '4:7 write keys with values, such as "name: a". As it stands it does not count',
+      '4:7 write keys with values, such as "name: a". The current value is ignored',
     ],
-    ['hostname: [a]\n', '2:1 write one value. As it stands it does not count'],
+    ['hostname: [a]\n', '2:1 write a single value. The current value is ignored'],
     [
       'write_files: [{path: /a, permissions: 384}]\n',
       "2:26 384 is 0600 as a decimal number: write '0600'",
     ],
     ['coreos: {units: [{name: a.service, command: Start.}]}\n', '2:36 did you mean start?'],
-    ['coreos: {etcd2: {discovery-srv: a, proxy: true}}\n', '2:36 it is one of on, off, readonly'],
+    ['coreos: {etcd2: {discovery-srv: a, proxy: true}}\n', '2:36 valid values: on, off, readonly'],
     [
       'users:\n  - name: a\n    coreos-ssh-import-github: b\n',
-      '4:5 put the keys into ssh-authorized-keys',
+      '4:5 put the keys in ssh-authorized-keys',
     ],
   ])('%j', (body, words) => {
     const { findings } = readBody(body);

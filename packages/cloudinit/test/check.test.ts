@@ -82,7 +82,7 @@ coreos:
         {
           line: 3,
           message: 'invalid value best-effort',
-          hint: 'it is one of etcd-lock, reboot, off',
+          hint: 'valid values: etcd-lock, reboot, off',
         },
         {
           line: 4,

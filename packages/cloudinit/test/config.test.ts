@@ -45,9 +45,9 @@ describe('the kind of user-data', () => {
   });
 
   it.each([
-    ['my node\n#cloud-config\nhostname: a\n', 'it is in line 2: nothing may stand before it'],
-    ['# Cloud-Config\nhostname: a\n', 'write it like this, with nothing else in the line'],
-    ['hostname: a\n', 'put #cloud-config in front, as a line of its own'],
+    ['my node\n#cloud-config\nhostname: a\n', 'the header is on line 2: move it to the first line'],
+    ['# Cloud-Config\nhostname: a\n', 'write exactly #cloud-config, with nothing else on the line'],
+    ['hostname: a\n', 'add #cloud-config as the first line'],
     ['#include http://x\n', undefined],
   ])('says what to do about the header of %j', (text, hint) => {
     expect(parseUserData(text).findings).toMatchObject([{ line: 1, hint }]);

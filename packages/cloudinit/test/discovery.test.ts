@@ -39,9 +39,9 @@ describe('a discovery URL', () => {
     ['"{{ discovery_url }}"', '{{ discovery_url }} was never filled in'],
     ['"%DISCOVERY_URL%"', '%DISCOVERY_URL% was never filled in'],
     ['"@@DISCOVERY@@"', '@@DISCOVERY@@ was never filled in'],
-    ['https://discovery.etcd.io/', 'the URL ends without a token'],
-    ['https://discovery.etcd.io/new?size=3', 'this URL makes tokens, and has none itself'],
-    ['discovery.etcd.io/abc', 'discovery.etcd.io/abc is no URL'],
+    ['https://discovery.etcd.io/', 'the URL has no token'],
+    ['https://discovery.etcd.io/new?size=3', 'this URL creates tokens: use the URL that it returns'],
+    ['discovery.etcd.io/abc', 'discovery.etcd.io/abc is not a URL'],
   ])('%s is not filled in', (value, problem) => {
     const { config, advice } = withValue(value);
 
@@ -82,7 +82,7 @@ describe('without a discovery URL', () => {
         line: 3,
         column: 3,
         message: 'neither discovery nor initial-cluster is set: etcd2 cannot find its cluster',
-        hint: 'a cluster of Corral gets its own; other machines need discovery: URL',
+        hint: 'Corral fills this in for its own clusters; other machines need discovery: URL',
       },
     ]);
   });

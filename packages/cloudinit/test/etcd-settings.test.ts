@@ -74,7 +74,7 @@ describe('a config for etcd 0.4', () => {
 
     expect(findings).toEqual([]);
     expect(renderPretty(advice[0]!, `#cloud-config\n${body}`, 'a.yaml')).toBe(
-      `a.yaml:3:3  warning: these settings are for etcd 0.4, and Corral has only etcd2, which takes them, too
+      `a.yaml:3:3  warning: these settings are for etcd 0.4, but Corral runs only etcd2, so they are translated for it
   2 | coreos:
   3 |   etcd:
     |   ^^^^ write instead:
@@ -109,7 +109,7 @@ describe('a config for etcd 0.4', () => {
       {
         line: 3,
         message:
-          'these settings are for etcd 0.4, and Corral has only etcd2: the section etcd2 counts',
+          'these settings are for etcd 0.4, but Corral runs only etcd2: the etcd2 section is used instead',
       },
     ]);
     expect(planCloudConfig(config, {}).at(-1)).toMatchObject({ unit: 'etcd.service' });

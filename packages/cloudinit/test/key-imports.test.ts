@@ -36,10 +36,10 @@ describe('keys of others', () => {
 
     expect(code).toBe(1);
     expect(stderr.split('\n').filter((line) => line.startsWith('Failed'))).toEqual([
-      "Failed to apply cloud-config: line 4: user 'two' gets no SSH keys from GitHub user b/b: " +
-        '"github-b/b" is no name for a set of SSH keys',
+      "Failed to apply cloud-config: line 4: cannot import SSH keys for user 'two' from GitHub user b/b: " +
+        '"github-b/b" is not a valid name for a set of SSH keys',
       expect.stringMatching(
-        / from GitHub user cid: http\S+\/users\/cid\/keys: this is no list of keys$/,
+        / from GitHub user cid: http\S+\/users\/cid\/keys: the response is not a list of keys$/,
       ),
       expect.stringMatching(/ from GitHub user gone: Not found\. HTTP status code: 404$/),
     ]);
@@ -76,7 +76,7 @@ describe('keys of others', () => {
     const fromUrl = await runProgram([`-from-url=${url}`, root, '-report=pretty', '-validate']);
 
     expect(fromFile.stderr).toContain(`keys of http://ann@${host}/team.json for team user`);
-    expect(fromFile.stderr).toContain(`http://ann@${host}/none.json: this is no list of keys`);
+    expect(fromFile.stderr).toContain(`http://ann@${host}/none.json: the response is not a list of keys`);
     expect(fromUrl.stderr).toContain(`http://ann@${host}/user-data:3:`);
     expect(fromFile.stderr + fromUrl.stderr.replace(/^ .*$/gm, '')).not.toContain('eim');
   });

@@ -46,7 +46,7 @@ it('a network that cannot be read leaves the machine as it is', async () => {
   expect([wrong.code, none.code]).toEqual([1, 1]);
   expect(wrong.stderr).toContain('Failed to generate interfaces: invalid config method "ppp"\n');
   expect(none.stderr).toContain(
-    'Failed to generate interfaces: the data source tells nothing of the network\n',
+    'Failed to generate interfaces: the data source has no network configuration\n',
   );
   expect(existsSync(root)).toBe(false);
 });

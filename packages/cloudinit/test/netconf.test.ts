@@ -130,10 +130,10 @@ Name=eth0.5
 Address=10.0.0.1/8
 down: eth0.5
 module: 8021q
-problem: interface eth0.5: "gateway none" is not understood and left out
-problem: interface eth0.5: "post-up route add default gw 10.0.0.2" is not understood and left out
-problem: interface eth0.5: "dns-nameservers here" is not understood and left out
-problem: VLAN eth0.5 is on top of no interface: name one with vlan_raw_device
+problem: interface eth0.5: "gateway none" is not supported and is ignored
+problem: interface eth0.5: "post-up route add default gw 10.0.0.2" is not supported and is ignored
+problem: interface eth0.5: "dns-nameservers here" is not supported and is ignored
+problem: VLAN eth0.5 has no parent interface: specify one with vlan_raw_device
 `,
   ],
   [
@@ -360,10 +360,10 @@ describe('convertNetconf', () => {
     [
       'debian',
       'iface a inet manual\nbond-slaves b\niface b inet manual\nbond-slaves a',
-      'too many interfaces on top of each other, or in a circle: "b" is one',
+      'interfaces are stacked too deeply or in a cycle, including "b"',
     ],
-    ['debian', {}, 'the network configuration is not a text'],
-    ['debian', undefined, 'the data source tells nothing of the network'],
+    ['debian', {}, 'the network configuration is not a string'],
+    ['debian', undefined, 'the data source has no network configuration'],
     [
       'digitalocean',
       { dns: { nameservers: ['x'] } },
@@ -397,7 +397,7 @@ describe('convertNetconf', () => {
     ],
     ['digitalocean', onCard({}), 'invalid MAC address'],
     ['digitalocean', onCard({ mac: '00:11:22' }), 'address 00:11:22: invalid MAC address'],
-    ['digitalocean', onCard({ mac: 1 }), 'interfaces.public[0].mac is not a text'],
+    ['digitalocean', onCard({ mac: 1 }), 'interfaces.public[0].mac is not a string'],
     ['digitalocean', { interfaces: { public: {} } }, 'interfaces.public is not a list'],
     ['digitalocean', [], 'the network configuration is not an object'],
     ['packet', {}, 'the metadata has no network.interfaces'],

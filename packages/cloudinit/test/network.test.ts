@@ -62,7 +62,7 @@ it('interfaces that exist go down and modules are loaded, then the units are wri
     'Result of "restart" on "systemd-networkd.service": done',
     'Wrote file /run/systemd/network/01-bond0.netdev to filesystem',
   ]);
-  expect(problems).toEqual(['interface vlan7: "gateway none" is not understood and left out']);
+  expect(problems).toEqual(['interface vlan7: "gateway none" is not supported and is ignored']);
 });
 
 it('an interface that stays up costs nothing else, and a module that is there is left', async () => {
@@ -99,9 +99,9 @@ it('below a folder the units are written, and the rest is said', async () => {
   const { lines } = await apply(rootTarget({ root: folder.path }));
 
   expect(lines).toContain(
-    'A folder has no interfaces. On the machine, run: ip link set dev eth0 down',
+    'Interfaces are not changed with -root. On the machine, run: ip link set dev eth0 down',
   );
-  expect(lines).toContain('A folder has no kernel. On the machine, run: modprobe bonding mode=4');
+  expect(lines).toContain('Kernel modules are not loaded with -root. On the machine, run: modprobe bonding mode=4');
   expect(existsSync(join(folder.path, 'run/systemd/network/00-vlan7.network'))).toBe(true);
 });
 

@@ -39,12 +39,12 @@ describe('an item that cannot be done', () => {
       'start d.service',
     ]);
     expect(failures).toEqual([
-      'line 4: "" is no path of a file. Give path: /DIR/NAME',
+      'line 4: "" is not a file path. Use path: /DIR/NAME',
       'Unable to decode /b (Unsupported encoding "rot")',
       'Unable to parse file permissions "x" as integer (/c)',
       expect.stringContaining('invalid value "bad"'),
       'Invalid option to manage_etc_hosts',
-      'line 11: unit "a/b.service": a unit\'s name is a file name, without "/"',
+      'line 11: unit "a/b.service": a unit\'s name must be a file name without "/"',
       'line 12: unit "c.service": Unsupported systemd command "jump"',
     ]);
   });
@@ -149,8 +149,8 @@ describe('a plan', () => {
       'write_files: [{path: /a, encoding: rot}]',
       'Unable to decode /a (Unsupported encoding "rot")',
     ],
-    ['write_files: [{content: a}]', 'line 2: "" is no path of a file. Give path: /DIR/NAME'],
-    ['write_files: [{path: /a/..}]', 'line 2: "/a/.." is no path of a file. Give path: /DIR/NAME'],
+    ['write_files: [{content: a}]', 'line 2: "" is not a file path. Use path: /DIR/NAME'],
+    ['write_files: [{path: /a/..}]', 'line 2: "/a/.." is not a file path. Use path: /DIR/NAME'],
     ['manage_etc_hosts: true', 'Invalid option to manage_etc_hosts'],
     [
       'coreos: {update: {reboot-strategy: bad}}',
@@ -162,15 +162,15 @@ describe('a plan', () => {
     ],
     [
       'coreos:\n  units:\n    - {name: ../../.., mask: true}',
-      'line 4: unit "../../..": a unit\'s name is a file name, without "/"',
+      'line 4: unit "../../..": a unit\'s name must be a file name without "/"',
     ],
     [
       'coreos:\n  units:\n    - {name: .., mask: true}',
-      'line 4: unit "..": a unit\'s name is a file name, without "/"',
+      'line 4: unit "..": a unit\'s name must be a file name without "/"',
     ],
     [
       'coreos:\n  units:\n    - {name: a.service, drop-ins: [{name: ../x, content: y}]}',
-      'line 4: unit "a.service": the drop-in "../x" needs a file name, without "/"',
+      'line 4: unit "a.service": the drop-in "../x" needs a file name without "/"',
     ],
   ])('of %s is refused', (body, message) => {
     const refusal = expect.objectContaining({ code: 'E_APPLY', message }) as Error;

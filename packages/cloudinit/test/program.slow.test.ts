@@ -113,11 +113,11 @@ describe('-validate', () => {
         '  4 |   - name: a\n' +
         '  5 |     shel: b\n' +
         '    |     ^^^^ did you mean shell?\n' +
-        `  20 more like this in lines ${lines}\n` +
+        `  20 more like this on lines ${lines}\n` +
         'user-data:46:5  warning: unrecognized key "sudo"\n' +
         '  45 |     shel: b\n' +
         '  46 |     sudo: c\n' +
-        "     |     ^^^^ a key of other systems' cloud-init, which CoreOS does not have\n",
+        "     |     ^^^^ this cloud-init key is for other systems; CoreOS doesn't support it\n",
     );
   });
 
@@ -203,7 +203,7 @@ describe('applying', () => {
 
     expect(tree).toContain('/etc/hostname 644\na-10.9.8.7-\n');
     expect(stderr).toContain(
-      'warning: $public_ipv4 has no value and becomes nothing; set COREOS_PUBLIC_IPV4\n',
+      'warning: $public_ipv4 has no value and is replaced with an empty string; set COREOS_PUBLIC_IPV4\n',
     );
   });
 
@@ -233,7 +233,7 @@ describe('applying', () => {
   it('changes no machine that is no CoreOS node', async () => {
     const { code, stderr } = await withFile('#cloud-config\n', (file) => ['-from-file', file]);
 
-    expect(stderr).toContain('give a folder with -root=DIR');
+    expect(stderr).toContain('specify a directory with -root=DIR');
     expect(code).toBe(1);
   });
 

@@ -147,7 +147,7 @@ describe('a file', () => {
     );
 
     expect(problems).toEqual([
-      '/a: owner nobody-here is not known below this root; the file keeps its owner',
+      '/a: owner nobody-here does not exist under this root; the owner is left unchanged',
     ]);
   });
 
@@ -221,7 +221,7 @@ describe('generated files', () => {
 
     expect(textOf(folder.path, 'etc/coreos/update.conf')).toBe('REBOOT_STRATEGY=off\n');
     expect(problems).toEqual([
-      'no update.conf to start from; /etc/coreos/update.conf begins empty',
+      'found no existing update.conf; creating /etc/coreos/update.conf from scratch',
     ]);
   });
 
@@ -274,7 +274,7 @@ describe('units', () => {
     );
 
     expect(problems).toEqual([
-      'a.service is not enabled: /etc/systemd/system/a.service:1: "[Install" is no [Section]',
+      'a.service is not enabled: /etc/systemd/system/a.service:1: "[Install" is not a valid [Section] header',
     ]);
     expect(lines).toContain('Enabled unit "b.service"');
     expect(lstatSync(join(folder.path, 'etc/systemd/system/c.service')).isSymbolicLink()).toBe(

@@ -65,14 +65,14 @@ type Way = {
 
 const lines = (end: string) => (text: string) => text.replaceAll('\n', end);
 const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
-const header = 'other machines want #cloud-config';
+const header = 'CoreOS requires #cloud-config';
 
 const ways: readonly Way[] = [
   { name: 'a byte-order mark', save: (text) => `\uFEFF${text}`, note: 'with a byte-order mark' },
-  { name: 'UTF-16', save: (text) => utf16(`\uFEFF${text}`), note: 'refuse UTF-16' },
-  { name: 'UTF-16, big end first', save: (text) => utf16(text).swap16(), note: 'refuse UTF-16' },
+  { name: 'UTF-16', save: (text) => utf16(`\uFEFF${text}`), note: 'rejects UTF-16' },
+  { name: 'UTF-16, big end first', save: (text) => utf16(text).swap16(), note: 'rejects UTF-16' },
   { name: 'line ends of Windows', save: lines('\r\n') },
-  { name: 'line ends of an old Mac', save: lines('\r'), note: 'refuse the line ends' },
+  { name: 'line ends of an old Mac', save: lines('\r'), note: 'rejects CR line endings' },
   {
     name: 'all line ends',
     // An old one and a new one around an empty line would look like one of Windows.
@@ -84,25 +84,25 @@ const ways: readonly Way[] = [
     name: 'a document mark',
     save: (text) => `---\n${text}`,
     down: 1,
-    note: `${header} in the first line, before this mark`,
+    note: `${header} on the first line, before this mark`,
   },
   {
     name: 'empty lines',
     save: (text) => `\n  \n${text}`,
     down: 2,
-    note: `${header} in the first line, before this empty line`,
+    note: `${header} on the first line, before this empty line`,
   },
   {
     name: 'comments',
     save: (text) => `# grün --- \n##\n#\n${text}`,
     down: 3,
-    note: `${header} in the first line, before this comment`,
+    note: `${header} on the first line, before this comment`,
   },
   {
     name: 'a fence',
     save: (text) => `\`\`\`\n${text}\`\`\`\n\n`,
     down: 1,
-    note: `${header} in the first line, before this fence`,
+    note: `${header} on the first line, before this fence`,
   },
   {
     name: 'a fence with a language',
@@ -110,7 +110,7 @@ const ways: readonly Way[] = [
     down: 3,
     note: 'before this fence',
   },
-  { name: 'the end of a fence', save: (text) => `${text}\`\`\`\n`, note: 'fail at this fence' },
+  { name: 'the end of a fence', save: (text) => `${text}\`\`\`\n`, note: 'fails on this Markdown code fence' },
   { name: 'gzip', save: (text) => gzipSync(text) },
 ];
 
@@ -134,7 +134,7 @@ describe('a cloud-config', () => {
     expect(data).toMatchObject({
       kind: 'cloud-config',
       findings: [{ line: 2, column: 3 }],
-      advice: [{ line: 1, message: `${header} at the left edge` }],
+      advice: [{ line: 1, message: `${header} without indentation` }],
     });
   });
 

@@ -66,7 +66,7 @@ async function tryToClaim(
   const stray = mine.find((lease) => lease !== own && lease.ttlSeconds !== undefined);
   if (stray !== undefined) {
     const { subnet } = stray;
-    logger.info('gives back a lease that it cannot use', { subnet: formatSubnet(subnet) });
+    logger.info('releasing a lease that this node cannot use', { subnet: formatSubnet(subnet) });
     await registry.remove(stray);
     return undefined;
   }
@@ -117,7 +117,7 @@ async function takeOver(
 ): Promise<void> {
   const { nodeId } = rival.holder ?? {};
   const subnet = formatSubnet(rival.subnet);
-  logger.info('asks whether the node lives that has the same address', { nodeId, subnet });
+  logger.info('checking whether the node with the same address is alive', { nodeId, subnet });
   const question = JSON.stringify({ ...JSON.parse(rival.text), AskedBy: holder.nodeId });
   const asked = await registry.replace(rival, question, rival.ttlSeconds);
   if (asked === undefined) return;
@@ -127,7 +127,7 @@ async function takeOver(
   const who = `node ${nodeId}, which has the subnet ${subnet}`;
   throw new FlannelError(
     'E_ADDRESS_IN_USE',
-    `the public address ${holder.publicIp} is also that of ${who}. Give each node an address of its own`,
+    `the public address ${holder.publicIp} is already used by ${who}. Give each node a unique address`,
   );
 }
 

@@ -70,9 +70,9 @@ export class LeaseKeeper {
   }
 
   #tellProblem(error: unknown): void {
-    const problem = error instanceof FlannelError ? error.message : 'the store fails';
+    const problem = error instanceof FlannelError ? error.message : 'etcd request failed';
     if (problem !== this.#problem) {
-      const what = this.#subnet === undefined ? 'has no subnet yet' : 'cannot look after its lease';
+      const what = this.#subnet === undefined ? 'no subnet acquired yet' : 'cannot maintain the lease';
       this.#options.logger.warn(what, { error: errorMessage(error) });
     }
     this.#problem = problem;
@@ -86,8 +86,8 @@ export class LeaseKeeper {
       onSubnet(subnet);
       this.#subnet = subnet;
       const fields = { subnet: formatSubnet(subnet) };
-      if (before === undefined) logger.info('has a subnet', fields);
-      else logger.warn('has lost its subnet, and has another', fields);
+      if (before === undefined) logger.info('acquired a subnet', fields);
+      else logger.warn('lost the subnet and acquired another', fields);
     }
     const others = leases.filter((lease) => !overlap(lease.subnet, subnet));
     const changes = leaseChanges(this.#others, others);
@@ -106,7 +106,7 @@ export class LeaseKeeper {
         if (!signal.aborted) this.#rounds.wake();
       },
       (error: unknown) => {
-        logger.warn('cannot watch the leases, and reads them from time to time', {
+        logger.warn('cannot watch the leases; polling instead', {
           error: errorMessage(error),
         });
       },

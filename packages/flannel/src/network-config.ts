@@ -49,14 +49,14 @@ function networkOf(fields: Fields): Subnet {
   const text = fields.get('network') ?? '';
   const network = typeof text === 'string' ? parseSubnet(text) : undefined;
   if (network !== undefined) return network;
-  if (text === '') throw refused('Network is missing. Write it as 10.1.0.0/16');
-  throw refused(`Network is ${JSON.stringify(text)}, and no IPv4 network as 10.1.0.0/16`);
+  if (text === '') throw refused('Network is missing. Set it to a network such as 10.1.0.0/16');
+  throw refused(`Network is ${JSON.stringify(text)}, but must be an IPv4 network such as 10.1.0.0/16`);
 }
 
 function subnetLengthOf(fields: Fields, network: Subnet): number {
   const given = fields.get('subnetlen') ?? 0;
   if (typeof given !== 'number' || !Number.isInteger(given) || given < 0) {
-    throw refused(`SubnetLen is ${JSON.stringify(given)}, and no length as 24`);
+    throw refused(`SubnetLen is ${JSON.stringify(given)}, but must be a prefix length such as 24`);
   }
   if (given > 0 && given < network.length) {
     throw refused('HostSubnet is larger network than Network');
@@ -76,7 +76,7 @@ function boundOf(
   const text = fields.get(name.toLowerCase());
   if (text === undefined) return undefined;
   const address = typeof text === 'string' ? parseAddress(text) : undefined;
-  if (address === undefined) throw refused(`${name} is ${JSON.stringify(text)}, and no address`);
+  if (address === undefined) throw refused(`${name} is ${JSON.stringify(text)}, but must be an IPv4 address`);
   if (!contains(network, address)) throw refused(`${name} is not in the range of the Network`);
   if (startOfBlock(address, subnetLength) === address) return address;
   throw refused(`${name} is not on a SubnetLen boundary: ${formatAddress(address)}`);
@@ -85,21 +85,21 @@ function boundOf(
 function backendTypeOf(options: Fields): string {
   const type = options.get('type') ?? '';
   if (typeof type === 'string') return type;
-  throw refused(`the Type of Backend is ${JSON.stringify(type)}, and no text`);
+  throw refused(`Backend.Type is ${JSON.stringify(type)}, but must be a string`);
 }
 
 function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw refused(`it is no JSON: ${error instanceof Error ? error.message : ''}`, error);
+    throw refused(`it is not valid JSON: ${error instanceof Error ? error.message : ''}`, error);
   }
 }
 
 /** Go matches names without case, the last of two counts, and null is as good as absent. */
 function fieldsOf(value: unknown, what: string): Fields {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw refused(`${what} is no JSON object`);
+    throw refused(`${what} is not a JSON object`);
   }
   const present = Object.entries(value).filter(([, field]) => field !== null);
   return new Map(present.map(([name, field]) => [name.toLowerCase(), field]));

@@ -35,7 +35,7 @@ export function parseSubnetFile(text: string): SubnetSettings {
     if (value !== undefined) return value;
     throw new FlannelError(
       'E_SUBNET_FILE',
-      `${name} is missing, or has no value that flanneld writes`,
+      `${name} is missing or invalid`,
     );
   };
   return {

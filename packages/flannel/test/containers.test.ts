@@ -36,7 +36,7 @@ it('a file that lacks a value is refused with its name', () => {
   expect(() => parseSubnetFile(text.replace('MTU=1450', 'MTU=$(id)'))).toThrow(
     expect.objectContaining({
       code: 'E_SUBNET_FILE',
-      message: 'FLANNEL_MTU is missing, or has no value that flanneld writes',
+      message: 'FLANNEL_MTU is missing or invalid',
     }),
   );
 });

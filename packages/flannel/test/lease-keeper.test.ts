@@ -61,8 +61,8 @@ describe('a node keeps its subnet', () => {
 
     expect(subnets).toHaveLength(1);
     expect(log.lines.map(({ message, fields }) => [message, fields])).toEqual([
-      ['has a subnet', { subnet: '10.1.1.0/24' }],
-      ['cannot look after its lease', { error: 'the store is down' }],
+      ['acquired a subnet', { subnet: '10.1.1.0/24' }],
+      ['cannot maintain the lease', { error: 'the store is down' }],
     ]);
   });
 });
@@ -80,7 +80,7 @@ it('a node gets another subnet when its own was given to another node', async ()
     [subnet.replace('/', '-')]: '{"PublicIP":"10.0.0.1"}',
   });
   expect(log.lines.at(-1)).toMatchObject({
-    message: 'has lost its subnet, and has another',
+    message: 'lost the subnet and acquired another',
     fields: { subnet },
   });
 });
@@ -146,12 +146,12 @@ describe('a node with the address of another', () => {
     const second = network.start(network.node('10.0.0.1', { nodeId: 'b' }));
 
     const error =
-      'the public address 10.0.0.1 is also that of node a, which has the subnet 10.1.1.0/24. ' +
-      'Give each node an address of its own';
+      'the public address 10.0.0.1 is already used by node a, which has the subnet 10.1.1.0/24. ' +
+      'Give each node a unique address';
     await network.until(() =>
       expect(second.log.lines).toContainEqual({
         level: 'warn',
-        message: 'has no subnet yet',
+        message: 'no subnet acquired yet',
         fields: { error },
       }),
     );
@@ -180,7 +180,7 @@ describe('a node with the address of another', () => {
 
     await network.until(async () => {
       const refused = [first, second].filter(({ log }) =>
-        log.lines.some(({ fields }) => String(fields['error']).includes('is also that of node')),
+        log.lines.some(({ fields }) => String(fields['error']).includes('is already used by node')),
       );
       expect(refused).toHaveLength(1);
       expect(Object.keys(await network.values())).toHaveLength(1);

@@ -49,7 +49,7 @@ describe('the configuration of a network', () => {
     [{ SubnetLen: 15 }, 'HostSubnet is larger network than Network'],
     [{ SubnetLen: 31 }, 'SubnetLen must be less than /31'],
     [{ Network: '10.1.0.0/30' }, 'The subnet of a node in 10.1.0.0/30 must be less than /31'],
-    [{ SubnetLen: '24' }, 'SubnetLen is "24", and no length as 24'],
+    [{ SubnetLen: '24' }, 'SubnetLen is "24", but must be a prefix length such as 24'],
     [{ SubnetMin: '10.2.0.0' }, 'SubnetMin is not in the range of the Network'],
     [{ SubnetMax: '10.0.255.0' }, 'SubnetMax is not in the range of the Network'],
     [{ SubnetMin: '10.1.2.3' }, 'SubnetMin is not on a SubnetLen boundary: 10.1.2.3'],
@@ -58,11 +58,11 @@ describe('the configuration of a network', () => {
       'there is no subnet of length 24 from 10.1.9.0 to 10.1.8.0',
     ],
     [{ SubnetLen: 16 }, 'there is no subnet of length 16 from 10.2.0.0 to 10.1.0.0'],
-    [{ Network: undefined }, 'Network is missing. Write it as 10.1.0.0/16'],
-    [{ Network: 'fd00::/64' }, 'Network is "fd00::/64", and no IPv4 network as 10.1.0.0/16'],
-    [{ SubnetMin: 7 }, 'SubnetMin is 7, and no address'],
-    [{ Backend: 'alloc' }, 'Backend is no JSON object'],
-    [{ Backend: { Type: 1 } }, 'the Type of Backend is 1, and no text'],
+    [{ Network: undefined }, 'Network is missing. Set it to a network such as 10.1.0.0/16'],
+    [{ Network: 'fd00::/64' }, 'Network is "fd00::/64", but must be an IPv4 network such as 10.1.0.0/16'],
+    [{ SubnetMin: 7 }, 'SubnetMin is 7, but must be an IPv4 address'],
+    [{ Backend: 'alloc' }, 'Backend is not a JSON object'],
+    [{ Backend: { Type: 1 } }, 'Backend.Type is 1, but must be a string'],
   ])('of 10.1.0.0/16 with %j is refused', (fields, message) => {
     expect(() => read({ Network: '10.1.0.0/16', ...fields })).toThrow(
       expect.objectContaining({ code: 'E_NETWORK_CONFIG', message }),
@@ -70,7 +70,7 @@ describe('the configuration of a network', () => {
   });
 
   it('is refused where it is no object, or no JSON at all', () => {
-    expect(() => read([])).toThrow('the configuration is no JSON object');
-    expect(() => parseNetworkConfig("{Network: '10.1.0.0/16'}")).toThrow(/^it is no JSON: .*1/);
+    expect(() => read([])).toThrow('the configuration is not a JSON object');
+    expect(() => parseNetworkConfig("{Network: '10.1.0.0/16'}")).toThrow(/^it is not valid JSON: .*1/);
   });
 });

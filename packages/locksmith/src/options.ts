@@ -18,12 +18,12 @@ export const options: readonly Option[] = [
   {
     name: 'etcd-cafile',
     kind: 'text',
-    usage: 'trust servers with a certificate of these CAs (PEM)',
+    usage: 'CA certificates for verifying servers (PEM)',
   },
-  { name: 'etcd-certfile', kind: 'text', usage: 'certificate to show to servers (PEM)' },
-  { name: 'etcd-keyfile', kind: 'text', usage: 'key of the certificate (PEM)' },
-  { name: 'etcd-username', kind: 'text', usage: 'user of etcd' },
-  { name: 'etcd-password', kind: 'text', usage: 'password of the user' },
+  { name: 'etcd-certfile', kind: 'text', usage: 'client certificate (PEM)' },
+  { name: 'etcd-keyfile', kind: 'text', usage: 'private key of the client certificate (PEM)' },
+  { name: 'etcd-username', kind: 'text', usage: 'etcd user name' },
+  { name: 'etcd-password', kind: 'text', usage: 'etcd password' },
   { name: 'debug', kind: 'switch', usage: 'print every request to stderr' },
   { name: 'version', kind: 'switch', usage: 'print the version' },
 ];

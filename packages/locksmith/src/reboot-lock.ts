@@ -166,7 +166,7 @@ export class RebootLock {
       }
       await this.#clock.sleep(pauses.next(), { signal: options.signal });
     }
-    const message = `others changed the lock before each of ${triesMax} tries. Try again`;
+    const message = `other clients changed the lock during each of ${triesMax} attempts. Try again`;
     throw new LocksmithError('E_LOCK_RACES', message);
   }
 
@@ -186,8 +186,8 @@ export class RebootLock {
     const remove = `etcdctl rm ${dir ? '--recursive ' : ''}${shellWord(this.#key)}`;
     throw new LocksmithError(
       'E_LOCK_VALUE',
-      `The lock key holds something that is not a semaphore: ${shown}. ` +
-        `If no machine reboots now, remove it, and the next client makes a new lock: ${remove}`,
+      `The value of the lock key is not a semaphore: ${shown}. ` +
+        `If no machine is rebooting, remove it, and the next client creates a new lock: ${remove}`,
     );
   }
 
@@ -197,8 +197,8 @@ export class RebootLock {
     const right = semaphoreForm({ ...found, semaphore: max - count });
     const words = ['--swap-with-value', text, this.#key, right];
     return (
-      `The lock does not add up: ${semaphore} free and ${count} held are not ${max}. ` +
-      `If its holders are right, mend it: etcdctl set ${words.map(shellWord).join(' ')}`
+      `The lock is inconsistent: ${semaphore} free and ${count} held do not add up to ${max}. ` +
+      `If the list of holders is correct, fix it with: etcdctl set ${words.map(shellWord).join(' ')}`
     );
   }
 }

@@ -51,8 +51,8 @@ describe('a line is answered', () => {
     ['--bogus status', 'flag provided but not defined: -bogus\nNAME:\n\tlocksmithctl'],
     ['-group', 'flag needs an argument: -group\n'],
     ['-debug=maybe status', 'invalid boolean value "maybe" for -debug\n'],
-    ['lock m1 m2', 'lock does not take: m2\nNAME:\n\tlock'],
-    ['reboot m1', 'reboot does not take: m1\nNAME:\n\treboot'],
+    ['lock m1 m2', 'lock got unexpected arguments: m2\nNAME:\n\tlock'],
+    ['reboot m1', 'reboot got unexpected arguments: m1\nNAME:\n\treboot'],
   ])('%s with usage, and nothing happens', async (line, beginning) => {
     const ran = await run(line);
 
@@ -89,7 +89,7 @@ describe('the lock', () => {
       code: 1,
       stderr: 'Error locking: semaphore is at 0\n',
     });
-    expect(await run('lock m1')).toMatchObject({ code: 0, stderr: 'm1 holds the lock already.\n' });
+    expect(await run('lock m1')).toMatchObject({ code: 0, stderr: 'm1 already holds the lock.\n' });
     const status = await run('status');
     expect(status).toMatchObject({
       code: 0,
@@ -140,8 +140,8 @@ describe('the lock', () => {
         code: 1,
         stdout: '',
         stderr:
-          'The lock key holds something that is not a semaphore: "hello". If no machine reboots ' +
-          `now, remove it, and the next client makes a new lock: etcdctl rm ${key}\n`,
+          'The value of the lock key is not a semaphore: "hello". If no machine is rebooting, ' +
+          `remove it, and the next client creates a new lock: etcdctl rm ${key}\n`,
         programs: [],
       });
     },
@@ -153,7 +153,7 @@ describe('the lock', () => {
     const ran = await run('status');
 
     expect([ran.code, ran.stdout]).toEqual([1, 'Available: 1\nMax: 1\n\nMACHINE ID\nm1\n']);
-    expect(ran.stderr).toContain('The lock does not add up: 1 free and 1 held are not 1.');
+    expect(ran.stderr).toContain('The lock is inconsistent: 1 free and 1 held do not add up to 1.');
   });
 });
 
@@ -186,7 +186,7 @@ describe('reboot', () => {
   });
 
   it.each([
-    ['fails', () => Promise.resolve(4), 'systemctl reboot ended with 4'],
+    ['fails', () => Promise.resolve(4), 'systemctl reboot exited with 4'],
     [
       'cannot start',
       () => Promise.reject(new Error('cannot run systemctl')),
@@ -195,7 +195,7 @@ describe('reboot', () => {
   ])('gives the lock back when it %s', async (_how, runProgram, why) => {
     expect(await run('reboot', { runProgram })).toMatchObject({
       code: 1,
-      stderr: `Error rebooting: ${why}\nThe lock is given back.\n`,
+      stderr: `Error rebooting: ${why}\nThe lock was released.\n`,
     });
     expect(await store().value(key)).toBe('{"semaphore":1,"max":1,"holders":[]}');
   });
@@ -206,7 +206,7 @@ describe('reboot', () => {
     const ran = await run('reboot', { runProgram: () => Promise.resolve(1) });
 
     expect(ran.stderr).toBe(
-      'own holds the lock already.\nError rebooting: systemctl reboot ended with 1\n',
+      'own already holds the lock.\nError rebooting: systemctl reboot exited with 1\n',
     );
     expect(await store().value(key)).toBe('{"semaphore":0,"max":1,"holders":["own"]}');
   });

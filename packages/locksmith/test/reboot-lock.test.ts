@@ -92,7 +92,7 @@ describe('the value', () => {
       available: 2,
       max: 2,
       problem:
-        'The lock does not add up: 2 free and 1 held are not 2. If its holders are right, mend it: ' +
+        'The lock is inconsistent: 2 free and 1 held do not add up to 2. If the list of holders is correct, fix it with: ' +
         `etcdctl set --swap-with-value '${text}' ${key} '${right}'`,
     });
     await expect(lock.unlock('a')).rejects.toMatchObject({ code: 'E_LOCK_VALUE' });

@@ -47,7 +47,7 @@ it.each([
   [['-update'], 1, /^No update service runs on this node\..*"corral upgrade"/],
   [['-check_for_update'], 1, /"corral upgrade"/],
   [['-bogus'], 2, /^flag provided but not defined: -bogus\nUsage/],
-  [['-status', 'now'], 2, /^update_engine_client does not take: now\nUsage/],
+  [['-status', 'now'], 2, /^update_engine_client got unexpected arguments: now\nUsage/],
   [[], 0, /^No flags specified\. Exiting\.\n/],
 ])('answers %j with exit code %d', (words, code, stderr) => {
   expect(run(...words)).toEqual([code, '', expect.stringMatching(stderr)]);

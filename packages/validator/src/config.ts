@@ -7,10 +7,10 @@ import type { ValidatorOptions } from './server.js';
 
 export const helpText = `usage: cloud-config-validator [flags]
 
-  --host ADDRESS      where to listen (default 0.0.0.0)
-  --port N            default ${usualPort}
-  --allow-host NAME   a name by which browsers and scripts reach it, beside localhost and
-                      addresses; may be given several times
+  --host ADDRESS      address to listen on (default 0.0.0.0)
+  --port N            port to listen on (default ${usualPort})
+  --allow-host NAME   host name that clients may use in addition to localhost and
+                      IP addresses (repeatable)
   --help
 `;
 
@@ -28,7 +28,7 @@ export function readConfig(words: readonly string[]): ValidatorOptions | undefin
 /** Throws ClusterError E_USAGE. */
 export function readPort(text: string): number {
   if (/^\d{1,5}$/.test(text) && Number(text) <= 65_535) return Number(text);
-  throw new ClusterError('E_USAGE', `--port ${text} is no port: give a number up to 65535`);
+  throw new ClusterError('E_USAGE', `--port ${text} is not a valid port: use a number up to 65535`);
 }
 
 function parse(words: readonly string[]) {

@@ -2,4 +2,4 @@
 
 /** The clouds that take the longest user-data take this much. */
 export const textBytesMax = 256 * 1024;
-export const tooLong = `a cloud-config of more than ${textBytesMax / 1024} KiB is not checked`;
+export const tooLong = `the cloud-config is larger than the limit of ${textBytesMax / 1024} KiB`;

@@ -10,7 +10,7 @@ async function main(): Promise<void> {
     return;
   }
   const validator = await startValidator(config);
-  process.stderr.write(`cloud-config-validator listens on ${validator.url}\n`);
+  process.stderr.write(`cloud-config-validator listening on ${validator.url}\n`);
   // The first process of a container has no other way to end in order.
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.once(signal, () => void validator.close());

@@ -28,7 +28,7 @@ export type ValidatorRoutesOptions = {
 };
 
 const checkMsMax = 5_000;
-const tookLong = `the check took more than ${checkMsMax / 1_000} s, and was stopped`;
+const tookLong = `validation timed out after ${checkMsMax / 1_000} s`;
 
 const policy = pagePolicy(page);
 

@@ -65,8 +65,8 @@ function cannotListen(url: string, isTaken: boolean, cause: unknown): ClusterErr
       cause,
     });
   }
-  return new ClusterError('E_PORT_TAKEN', `cannot listen on ${url}: the port is taken`, {
+  return new ClusterError('E_PORT_TAKEN', `cannot listen on ${url}: the port is in use`, {
     cause,
-    remedies: ['corral cloud-config serve  # takes a free port'],
+    remedies: ['corral cloud-config serve  # picks a free port'],
   });
 }

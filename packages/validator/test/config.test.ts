@@ -14,7 +14,7 @@ it('takes an address, a port and names', () => {
 });
 
 it.each([
-  [['--port', '65536'], '--port 65536 is no port: give a number up to 65535'],
+  [['--port', '65536'], '--port 65536 is not a valid port: use a number up to 65535'],
   [['--prot', '80'], "Unknown option '--prot'"],
 ])('%j is refused', (words, message) => {
   expect(() => readConfig(words)).toThrow(expect.objectContaining({ code: 'E_USAGE', message }));

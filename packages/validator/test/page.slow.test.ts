@@ -89,9 +89,9 @@ describe.skipIf(!hasBrowser)('the page', () => {
     expect(await editor().inputValue()).toBe('#cloud-config\nhostname: mine');
 
     await drop('n1.gz', [0x1f, 0x8b, 0x08]);
-    await verdict('n1.gz is no text in UTF-8').waitFor();
+    await verdict('n1.gz is not valid UTF-8').waitFor();
     await drop('old.yaml', [...Buffer.from('#cloud-config\nhostname: \u00fc', 'latin1')]);
-    await verdict('old.yaml is no text in UTF-8 (line 2, column 11)').waitFor();
+    await verdict('old.yaml is not valid UTF-8 (line 2, column 11)').waitFor();
     await drop('utf16.yaml', [...Buffer.from('\uFEFF#cloud-config\r\nhostnam: n1', 'utf16le')]);
     await finding('unrecognized key "hostnam"').waitFor();
   });
@@ -119,7 +119,7 @@ describe.skipIf(!hasBrowser)('the page', () => {
     await editor().fill('#cloud-config\nhostnme: n1');
     await finding('hostnme').waitFor();
     await editor().fill(`#cloud-config\n#${'x'.repeat(256 * 1024)}`);
-    await verdict('more than 256 KiB is not checked').waitFor();
+    await verdict('larger than the limit of 256 KiB').waitFor();
 
     expect(await page.getByRole('region', { name: 'Findings' }).isVisible()).toBe(false);
   });
@@ -133,7 +133,7 @@ describe.skipIf(!hasBrowser)('the page', () => {
       }
       throw new Error(`no Tab leads to ${text}`);
     };
-    await tabTo('Mistakes that many files have');
+    await tabTo('Common mistakes');
     await page.keyboard.press('Enter');
     await finding('hostnme').waitFor();
     await tabTo('hostnme');
@@ -191,7 +191,7 @@ describe.skipIf(!hasBrowser)('the page', () => {
     };
 
     await judge('light');
-    await judged.getByRole('button', { name: 'Mistakes that many files have' }).click();
+    await judged.getByRole('button', { name: 'Common mistakes' }).click();
     await judged.locator('#findings li').first().waitFor();
     await judge('light');
     await judge('dark');

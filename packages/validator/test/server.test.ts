@@ -48,7 +48,7 @@ describe('PUT /validate', () => {
 
     const tooLong = await validate(`#cloud-config\n#${'x'.repeat(256 * 1024)}\n`);
     expect(tooLong.status).toBe(413);
-    expect(tooLong.body).toContain('more than 256 KiB is not checked');
+    expect(tooLong.body).toContain('larger than the limit of 256 KiB');
   });
 });
 
@@ -134,6 +134,6 @@ it('a port that is taken is an error when it was asked for', async () => {
 
   await expect(startValidator({ ...options, port })).rejects.toMatchObject({
     code: 'E_PORT_TAKEN',
-    message: `cannot listen on http://127.0.0.1:${port}: the port is taken`,
+    message: `cannot listen on http://127.0.0.1:${port}: the port is in use`,
   });
 });

@@ -24,7 +24,7 @@ export async function runFleetctl(
 ): Promise<number> {
   const foreign = foreignFlag(words);
   if (foreign !== undefined) {
-    throw new UsageError(`--${foreign} leads to another fleet than the cluster's. Leave it out`);
+    throw new UsageError(`--${foreign} is not allowed: corral fleetctl always connects to the cluster's own fleet`);
   }
   const told = await helpOf(words);
   if (told !== undefined) {
@@ -60,7 +60,7 @@ export async function runFleetctl(
 
 /** Programs of this machine know nothing of the cluster. */
 function refuse([name = '']: readonly string[]): never {
-  throw new Error(`${name} is not run on this machine`);
+  throw new Error(`corral fleetctl does not run ${name} on this machine`);
 }
 
 /** Words behind `ssh NODE` are another program's. */
@@ -99,7 +99,7 @@ async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<
   const start = `corral exec $node${nameFlag(name)} -- systemctl start fleet.service` as const;
   throw new ClusterError('E_NODE_LACKS', `no node of "${name}" runs fleet`, {
     remedies: [
-      `for node in ${all}; do ${start}; done  # until they are started again`,
+      `for node in ${all}; do ${start}; done  # lasts until the nodes restart`,
       'start fleet.service in the cloud-configs',
     ],
   });
@@ -109,7 +109,7 @@ async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<
 function reachOf(cluster: Cluster, context: Context): Reach {
   const access = async (machineId: string): Promise<NodeAccess> => {
     const node = cluster.plan.nodes.find((one) => one.machineId === machineId);
-    if (node === undefined) throw new Error(`machine ${machineId} is no node of the cluster`);
+    if (node === undefined) throw new Error(`machine ${machineId} is not a node of this cluster`);
     return cluster.access(await findNode(cluster, node.name), context.environment);
   };
   return {

@@ -14,18 +14,18 @@ export function addCloudConfigs(program: Command, context: Context, exit: Exit):
   const group = program
     .command('cloud-config')
     .helpCommand(false)
-    .description('check cloud-configs, and see what they do, without a cluster');
+    .description('validate, preview and compare cloud-configs without a cluster');
   const add = (name: string, description: string): Command =>
     addTalk(group.command(name).description(description));
-  add('check', 'what is wrong with the files, with line and column')
+  add('check', 'validate cloud-configs, and report each problem with its line and column')
     .alias('validate')
-    .argument('<files...>', 'cloud-configs; "-" is stdin')
-    .option('--strict', 'warnings count as errors')
-    .option('--rules <release>', 'those of which coreos-cloudinit: 1.9.3 or 1.14', '1.9.3')
-    .option('-o, --output <form>', 'table, json, yaml or sarif')
+    .argument('<files...>', 'cloud-config files, or "-" for stdin')
+    .option('--strict', 'treat warnings as errors')
+    .option('--rules <release>', 'coreos-cloudinit release to validate for: 1.9.3 or 1.14', '1.9.3')
+    .option('-o, --output <format>', 'output format: table, json, yaml or sarif')
     .addHelpText(
       'after',
-      '\nThe exit code is 0 where all files are valid, also with warnings, and 8 otherwise.',
+      '\nExits with 0 if all files are valid (warnings are allowed), and with 8 otherwise.',
     )
     .action(async (files: readonly string[], flags: CheckFlags) =>
       exit(
@@ -34,31 +34,31 @@ export function addCloudConfigs(program: Command, context: Context, exit: Exit):
     );
   addOutput(
     addAddress(
-      add('plan', 'what a node does with the file, in order')
-        .argument('<file>', 'a cloud-config; "-" is stdin')
-        .option('--role <role>', 'central or worker: also what a cluster makes of the file')
-        .option('--runtime <runtime>', 'process or docker (process unless told otherwise)')
-        .option('--show-content', 'with the content of files, secrets included'),
+      add('plan', 'list the steps that a node performs for a cloud-config, in order')
+        .argument('<file>', 'a cloud-config file, or "-" for stdin')
+        .option('--role <role>', 'also show how a cluster uses the file for this role: central or worker')
+        .option('--runtime <runtime>', 'node runtime: process or docker (default: $CORRAL_RUNTIME, or process)')
+        .option('--show-content', 'print file contents, including secrets'),
     ),
   ).action(async (file: string, flags: PlanFlags) =>
     (await import('../commands/cloud-config/plan.js')).runPlan(file, flags, context),
   );
   addAddress(
-    add('render', 'the file with addresses filled in, or the files that it makes')
-      .argument('<file>', 'a cloud-config; "-" is stdin')
-      .option('--to <dir>', 'write all files below this folder, as coreos-cloudinit -root does'),
+    add('render', 'print a cloud-config with addresses filled in, or write the files it creates')
+      .argument('<file>', 'a cloud-config file, or "-" for stdin')
+      .option('--to <dir>', 'write all files under this directory, as coreos-cloudinit -root does'),
   ).action(async (file: string, flags: RenderFlags) =>
     (await import('../commands/cloud-config/render.js')).runRender(file, flags, context),
   );
   addOutput(
     addAddress(
-      add('diff', 'how nodes differ that boot from one file or the other')
-        .argument('<before>', 'a cloud-config; "-" is stdin')
-        .argument('<after>')
-        .option('--show-content', 'with the secrets in changed files'),
+      add('diff', 'compare the nodes that two cloud-configs produce')
+        .argument('<before>', 'a cloud-config file, or "-" for stdin')
+        .argument('<after>', 'the cloud-config file to compare it with')
+        .option('--show-content', 'also print secrets in changed files'),
     ).addHelpText(
       'after',
-      '\nThe exit code is 0 where nothing differs, and 1 where something does.',
+      '\nExits with 0 if there are no differences, and with 1 if there are.',
     ),
   ).action(async (before: string, after: string, flags: DiffFlags) =>
     exit(
@@ -68,16 +68,16 @@ export function addCloudConfigs(program: Command, context: Context, exit: Exit):
     ),
   );
   addOutput(
-    add('serve', 'a page that checks cloud-configs while you write them, until Ctrl-C')
-      .option('--port <number>', 'default: 8088, or a free one where that is taken')
+    add('serve', 'serve a web page that validates cloud-configs as you type')
+      .option('--port <number>', 'port to listen on (default: 8088, or a free port if that is in use)')
       .option('--open', 'open the page in a browser')
-      .option('--host <address>', 'let other machines in, by this address of this machine')
-      .option('--allow-host <name>', 'a name by which they reach it; can be repeated', collect),
+      .option('--host <address>', 'address to listen on, to allow other machines (default: 127.0.0.1)')
+      .option('--allow-host <name>', 'additional host name that clients may use (repeatable)', collect),
   ).action(async (flags: ServeFlags) =>
     (await import('../commands/cloud-config/serve.js')).runServe(flags, context, exit),
   );
 }
 
 function addAddress(command: Command): Command {
-  return command.option('--address <ip>', 'what $private_ipv4 and $public_ipv4 stand for');
+  return command.option('--address <ip>', 'the value of $private_ipv4 and $public_ipv4');
 }

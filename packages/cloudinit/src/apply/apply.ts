@@ -174,7 +174,7 @@ async function loadModule(
   lines.push(
     (await target.loadModule(name, options)) === 'done'
       ? `Probing LKM "${name}" ("${words}")`
-      : `A folder has no kernel. On the machine, run: modprobe ${words}`,
+      : `Kernel modules are not loaded with -root. On the machine, run: modprobe ${words}`,
   );
 }
 
@@ -183,7 +183,7 @@ async function takeDown(name: string, { target, lines, problems }: Doing): Promi
     const result = await target.takeDown(name);
     if (result === 'done') lines.push(`Taking down interface "${name}"`);
     if (result === 'skipped') {
-      lines.push(`A folder has no interfaces. On the machine, run: ip link set dev ${name} down`);
+      lines.push(`Interfaces are not changed with -root. On the machine, run: ip link set dev ${name} down`);
     }
   } catch (error) {
     // Its new settings come all the same, beside the old ones.
@@ -211,7 +211,7 @@ async function writeUpdateConf(
   for (const [name, value] of open) changed.push(`${name}=${value}`);
   await writeText(path, changed.map((line) => `${line}\n`).join(''), target);
   if (start === undefined) {
-    problems.push('no update.conf to start from; /etc/coreos/update.conf begins empty');
+    problems.push('found no existing update.conf; creating /etc/coreos/update.conf from scratch');
   }
   lines.push('Wrote file /etc/coreos/update.conf to filesystem');
 }

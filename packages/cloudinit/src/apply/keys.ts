@@ -33,7 +33,7 @@ export async function importKeys(
     return await authorize(user, await fetchKeys(from), target, set);
   } catch (error) {
     const place = line === undefined ? '' : `line ${line}: `;
-    const message = `${place}user '${user}' gets no SSH keys from ${whose(from)}: ${errorMessage(error)}`;
+    const message = `${place}cannot import SSH keys for user '${user}' from ${whose(from)}: ${errorMessage(error)}`;
     throw new CloudinitError('E_APPLY', message, { cause: error });
   }
 }

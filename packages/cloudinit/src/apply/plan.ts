@@ -136,7 +136,7 @@ function planFile(file: FileConfig, decode: ReturnType<typeof contentDecoder>): 
   const path = posix.normalize(`/${file.path}`);
   if (path.endsWith('/')) {
     const where = `line ${file.line}: "${file.path}"`;
-    throw failed(`${where} is no path of a file. Give path: /DIR/NAME`);
+    throw failed(`${where} is not a file path. Use path: /DIR/NAME`);
   }
   const decoded = decode(file.content, file.encoding);
   if (!decoded.ok) throw failed(`Unable to decode ${file.path} (${decoded.reason})`);
@@ -229,11 +229,11 @@ function commandOf(unit: UnitConfig): Step[] {
 function checkNames(unit: UnitConfig): void {
   const where = `line ${unit.line}: unit "${unit.name}"`;
   if (!isFileName(unit.name)) {
-    throw failed(`${where}: a unit's name is a file name, without "/"`);
+    throw failed(`${where}: a unit's name must be a file name without "/"`);
   }
   for (const { name } of unit.dropIns) {
     if (name === '' || isFileName(name)) continue;
-    throw failed(`${where}: the drop-in "${name}" needs a file name, without "/"`);
+    throw failed(`${where}: the drop-in "${name}" needs a file name without "/"`);
   }
 }
 

@@ -39,8 +39,8 @@ export function rootTarget(options: RootTargetOptions): Target {
   const root = resolve(options.root);
   mkdirSync(root, { recursive: true });
   if (units === undefined && isLaptop(root)) {
-    const message = `${options.root} is the root of this machine, which is no CoreOS node`;
-    throw new CloudinitError('E_APPLY', `${message}: give a folder of its own`);
+    const message = `${options.root} is the root of this machine, which is not a CoreOS node`;
+    throw new CloudinitError('E_APPLY', `${message}: use a separate directory`);
   }
   const files = new Files(root);
   return {
@@ -79,7 +79,7 @@ export function rootTarget(options: RootTargetOptions): Target {
 
 function checkSetName(name: string): void {
   if (isFileName(name)) return;
-  throw new CloudinitError('E_APPLY', `"${name}" is no name for a set of SSH keys`);
+  throw new CloudinitError('E_APPLY', `"${name}" is not a valid name for a set of SSH keys`);
 }
 
 /** A slip would rewrite it; links to it count. */
@@ -123,7 +123,7 @@ class Files implements RootFiles {
   place(path: string): string {
     const target = resolveBelow(this.#root, path, { followLast: false });
     if (target === this.#root) {
-      throw new CloudinitError('E_APPLY', `${path === '' ? '""' : path} is no path of a file`);
+      throw new CloudinitError('E_APPLY', `${path === '' ? '""' : path} is not a file path`);
     }
     let folder = this.#root;
     const below = dirname(target).slice(this.#root.length);
@@ -180,7 +180,7 @@ class Files implements RootFiles {
   #changeOwner(path: string, owner: string): string | undefined {
     const ids = ownerIds(this, owner);
     if (ids === undefined) {
-      return `owner ${owner} is not known below this root; the file keeps its owner`;
+      return `owner ${owner} does not exist under this root; the owner is left unchanged`;
     }
     const now = lstatSync(path);
     try {

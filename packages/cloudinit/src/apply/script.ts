@@ -17,7 +17,7 @@ export async function runScript(
   const path = posix.join('/', workspace, 'scripts', String(number));
   await target.writeFile({ path, bytes, mode: 0o744, owner: '' });
   if (target.startScript === undefined) {
-    log(`Stored the script; a folder has no systemd. On the machine, run: /bin/bash ${path}`);
+    log(`Stored the script; it is not run with -root. On the machine, run: /bin/bash ${path}`);
     return;
   }
   const unit = `coreos-cloudinit-${randomPrng().below(1e9)}.service`;

@@ -46,11 +46,11 @@ export function adviseOn(root: TreeNode, config: CloudConfig, text: string): Fin
 
 /** `corral up` fills it in. */
 function adviseOnDiscovery(discovery: Discovery, source: Source): Advice[] {
-  const elsewhere = 'a cluster of Corral gets its own; other machines need';
+  const elsewhere = 'Corral fills this in for its own clusters; other machines need';
   if (discovery.kind === 'unfilled') {
     const { line, column, value, problem } = discovery;
     const at = source.partOf({ at: { line, column } }, placeholderIn(value) ?? value);
-    const hint = `${elsewhere} a URL from /new?size=3 of a discovery service`;
+    const hint = `${elsewhere} a URL from a discovery service's /new?size=3`;
     return [{ rule: 'unfilled-discovery', at, message: problem, hint }];
   }
   if (discovery.kind !== 'missing') return [];
@@ -60,7 +60,7 @@ function adviseOnDiscovery(discovery: Discovery, source: Source): Advice[] {
   const what = isEmpty ? 'discovery has no value' : 'neither discovery nor initial-cluster is set';
   const message = `${what}: etcd2 cannot find its cluster`;
   const hint = /^\S+:\s+#/.test(written)
-    ? '"#" begins a comment: put a URL in its place'
+    ? '"#" starts a comment: replace it with a URL'
     : `${elsewhere} discovery: URL`;
   return [{ rule: 'no-discovery', at: { line, column }, message, hint }];
 }
@@ -69,12 +69,12 @@ function adviseOnOldEtcd(coreos: TreeNode | undefined, config: CloudConfig): Adv
   const section = entryOf(coreos, 'etcd');
   if (section === undefined || config.etcd.length === 0) return [];
   const at = section.keyAt;
-  const what = 'these settings are for etcd 0.4, and Corral has only etcd2';
+  const what = 'these settings are for etcd 0.4, but Corral runs only etcd2';
   if (!config.isForOldEtcd) {
-    return [{ rule: 'old-etcd', at, message: `${what}: the section etcd2 counts` }];
+    return [{ rule: 'old-etcd', at, message: `${what}: the etcd2 section is used instead` }];
   }
   const hint = ['write instead:', ...etcd2Section(config.etcd2)].join('\n');
-  return [{ rule: 'old-etcd', at, message: `${what}, which takes them, too`, hint }];
+  return [{ rule: 'old-etcd', at, message: `${what}, so they are translated for it`, hint }];
 }
 
 /** Sections never start anything on CoreOS; a node of Corral starts its store all the same. */
@@ -85,7 +85,7 @@ function adviseOnStart(coreos: TreeNode | undefined, config: CloudConfig): Advic
       /^etcd2?\.service$/.test(name) && (enable || /start/.test(command)),
   );
   if (section === undefined || config.etcd2.length === 0 || isStarted) return [];
-  const message = 'no unit starts etcd2: a node of Corral does, other machines do not';
+  const message = 'no unit starts etcd2: Corral nodes start it anyway, but other machines do not';
   const hint = 'add to units:\n    - name: etcd2.service\n      command: start';
   return [{ rule: 'not-started', at: section.keyAt, message, hint }];
 }
@@ -104,12 +104,12 @@ function adviseOnMetadata(fleet: TreeNode | undefined, source: Source): Advice[]
   if (fleet === undefined) return [];
   return partsOf(fleet, 'metadata').flatMap(({ node, text }): Advice[] => {
     if (/^[^=\s]+=[^=\s]+$/.test(text) || /[$<{%]/.test(text)) return [];
-    const message = `"${text}" is no KEY=VALUE: fleet places no unit by it`;
+    const message = `"${text}" is not KEY=VALUE, so fleet ignores it`;
     const words = text.split(/[\s;]+/);
     const hint = /^[\w-]+\s*:\s*\S+$/.test(text)
       ? `write ${text.replace(/\s*:\s*/, '=')}`
       : words.length > 1 && words.every((word) => /^[^=]+=[^=]+$/.test(word))
-        ? `commas separate them: ${words.join(',')}`
+        ? `separate the entries with commas: ${words.join(',')}`
         : 'write role=web, for example';
     return [{ rule: 'fleet-metadata', at: source.partOf(node, text), message, hint }];
   });

@@ -60,11 +60,11 @@ function foreign({ kind }: UserData): readonly Finding[] {
   const what = { script: 'a script', ignition: 'an Ignition config', empty: 'empty' };
   if (kind === 'cloud-config' || kind === 'error') return [];
   const cures = {
-    script: 'write it with write_files, and start it by a unit',
-    ignition: 'write users, write_files and coreos below a line #cloud-config',
+    script: 'install it with write_files, and run it from a unit',
+    ignition: 'convert it to users, write_files and coreos, after a #cloud-config line',
     empty: 'a cloud-config begins with the line #cloud-config',
   };
-  const message = `this is ${what[kind]}: Corral boots nodes by a cloud-config`;
+  const message = `this is ${what[kind]}, but Corral needs a cloud-config to boot a node`;
   const place = { line: 1, column: 1, referenceLine: 1 };
   return [{ rule: 'no-cloud-config', severity: 'error', ...place, message, hint: cures[kind] }];
 }

@@ -17,9 +17,9 @@ function adviseOnSecond({ lines }: Source): Advice[] {
   if (begin < 0) return [];
   const end = lines.findIndex((line, i) => i > begin && /^(---|\.\.\.)(\s|$)/.test(line));
   if (end < 0 || !lines.some((line, i) => i > end && isText(line))) return [];
-  const message = 'nothing below this line counts: it begins a second document';
+  const message = 'this line starts a second YAML document: everything after it is ignored';
   return [
-    { rule: 'second-document', at: { line: end + 1, column: 1 }, message, hint: 'leave it out' },
+    { rule: 'second-document', at: { line: end + 1, column: 1 }, message, hint: 'remove it' },
   ];
 }
 
@@ -28,19 +28,19 @@ function adviseOnKind(root: TreeNode, source: Source): Advice[] {
   if (kind === 'null') return [];
   if (kind !== 'map') {
     // A body without a single colon is valid YAML, and says nothing.
-    const hint = 'a setting is a key, a colon and a blank, then its value';
-    const message = `this is a ${kind === 'list' ? 'list' : 'text'}, and sets nothing`;
+    const hint = 'write each setting as a key, a colon, a space and a value';
+    const message = `this is a ${kind === 'list' ? 'list' : 'string'}, so the file has no settings`;
     return [{ rule: 'no-settings', at, message, hint }];
   }
   const other = root.entries.find(({ key }) => otherKeys.has(key));
   if (other === undefined) return [];
   const isIgnition = root.entries.some(({ key }) => key === 'ignition');
   const what = isIgnition ? 'an Ignition config' : 'a Container Linux Config';
-  const message = `this line begins a cloud-config, and ${what} follows`;
+  const message = `this line declares a cloud-config, but the content is ${what}`;
   const way = isIgnition
-    ? 'leave the line out'
-    : 'leave the line out, and translate the file with ct';
-  const hint = `write users, write_files and coreos instead; or ${way}`;
+    ? 'remove this line'
+    : 'remove this line and convert the file with ct';
+  const hint = `use users, write_files and coreos instead, or ${way}`;
   const line = source.lines.findIndex((one) => one.startsWith('#cloud-config')) + 1;
   return [{ rule: 'other-config', at: { line: Math.max(1, line), column: 1 }, message, hint }];
 }
@@ -70,11 +70,11 @@ function adviseOnTwice(root: TreeNode): Advice[] {
 }
 
 function twice({ key, written, keyAt, value }: MapEntry, before: Position): Advice {
-  const where = `"${written ?? key}" stands in line ${before.line} too`;
+  const where = `"${written ?? key}" also appears on line ${before.line}`;
   if (value.kind === 'scalar' || value.kind === 'null') {
-    const message = `${where}: only this value counts`;
-    return { rule: 'key-given-twice', at: keyAt, message, hint: 'leave one of them out' };
+    const message = `${where}: only this value is used`;
+    return { rule: 'key-given-twice', at: keyAt, message, hint: 'remove one of them' };
   }
-  const message = `${where}: CoreOS joins both, and other programs read only one`;
-  return { rule: 'key-repeated', at: keyAt, message, hint: 'join them' };
+  const message = `${where}: CoreOS merges the two, but other programs read only one`;
+  return { rule: 'key-repeated', at: keyAt, message, hint: 'merge them' };
 }

@@ -91,7 +91,7 @@ export function renderPretty(
   if (others.length > 0) {
     const places = [...new Set(others)];
     const where = `${places.length === 1 ? 'line' : 'lines'} ${places.join(', ')}`;
-    out.push(`  ${others.length} more like this in ${where}`);
+    out.push(`  ${others.length} more like this on ${where}`);
   }
   return out.join('\n');
 }

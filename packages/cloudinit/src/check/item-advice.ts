@@ -24,27 +24,27 @@ function adviseOnFiles(files: readonly TreeNode[]): Advice[] {
     const at = valueOf(file, 'path')?.at ?? file.at;
     const real = posix.normalize(`/${path}`).replace(/^\/+/, '/');
     if (real.endsWith('/')) {
-      const message = `"${path}" is no path of a file`;
-      return [{ rule: 'file-path', at, message, hint: 'give path: /DIR/NAME' }];
+      const message = `"${path}" is not a file path`;
+      return [{ rule: 'file-path', at, message, hint: 'use path: /DIR/NAME' }];
     }
     const first = lines.get(real);
     lines.set(real, at.line);
     if (first !== undefined) {
-      const message = `${real} stands in line ${first} too: this one counts`;
-      return [{ rule: 'file-given-twice', at, message, hint: 'leave one of them out' }];
+      const message = `${real} also appears on line ${first}: this entry overrides it`;
+      return [{ rule: 'file-given-twice', at, message, hint: 'remove one of them' }];
     }
     // Two paths that a tool or a slip has joined.
     const [, top = '', rest = ''] = /^(\/[^/]+)\/{1,2}(.*)$/.exec(path) ?? [];
     if (top === '' || !`/${rest}`.startsWith(`${top}/`)) return [];
-    const message = `this path leads to ${real}`;
-    return [{ rule: 'file-path', at, message, hint: `is /${rest} meant?` }];
+    const message = `this path resolves to ${real}`;
+    return [{ rule: 'file-path', at, message, hint: `did you mean /${rest}?` }];
   });
 }
 
 function adviseOnHosts(value: TreeNode | undefined): Advice[] {
   if (value?.kind !== 'scalar' || ['', 'localhost'].includes(value.text)) return [];
-  const message = `there is no "${value.text}" for manage_etc_hosts`;
-  return [{ rule: 'etc-hosts', at: value.at, message, hint: 'it is localhost, or left out' }];
+  const message = `"${value.text}" is not a valid value for manage_etc_hosts`;
+  return [{ rule: 'etc-hosts', at: value.at, message, hint: 'use localhost, or remove the key' }];
 }
 
 function adviseOnUsers(users: readonly TreeNode[]): Advice[] {
@@ -54,8 +54,8 @@ function adviseOnUsers(users: readonly TreeNode[]): Advice[] {
     const before = textOf(users[i - 1], 'name');
     const hint =
       before === ''
-        ? 'give name: NAME'
-        : `does it go on with "${before}"? Then leave the hyphen out`;
+        ? 'add name: NAME'
+        : `if these settings belong to "${before}", remove the hyphen`;
     return [{ rule: 'user-name', at: user.at, message, hint }];
   });
 }
@@ -75,8 +75,8 @@ function adviseOnGroups(users: readonly TreeNode[]): Advice[] {
     const name = textOf(user, 'name');
     const advice = named.flatMap((group): Advice[] => {
       if (group?.kind !== 'scalar' || group.text === '' || known.has(group.text)) return [];
-      const message = `there is no group "${group.text}": the user ${name} is not made`;
-      const hint = 'leave it out, or name a group that is there, such as docker or sudo';
+      const message = `group "${group.text}" does not exist, so user ${name} is not created`;
+      const hint = 'remove it, or use an existing group such as docker or sudo';
       return [{ rule: 'user-group', at: group.at, message, hint }];
     });
     known.add(name);
@@ -98,7 +98,7 @@ function adviseOnKeys(keys: TreeNode): Advice[] {
   return items.flatMap((key): Advice[] => {
     const why = key.kind === 'scalar' ? whyNoKey(key.text) : 'it is empty';
     if (why === undefined) return [];
-    const hint = 'copy the one line of a file such as ~/.ssh/id_ed25519.pub';
-    return [{ rule: 'ssh-key', at: key.at, message: `this is no SSH key: ${why}`, hint }];
+    const hint = 'copy the whole line from a public key file such as ~/.ssh/id_ed25519.pub';
+    return [{ rule: 'ssh-key', at: key.at, message: `invalid SSH key: ${why}`, hint }];
   });
 }

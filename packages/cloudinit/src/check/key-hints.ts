@@ -6,10 +6,10 @@ import type { TreeNode } from '../read/tree-node.js';
 
 /** Keys of Container Linux Configs, and where a cloud-config has the same. */
 const containerLinux: ReadonlyMap<string, string> = new Map([
-  ['passwd', 'a cloud-config has "users:" at the left edge'],
-  ['systemd', 'a cloud-config has "units:" below "coreos:"'],
-  ['storage', 'a cloud-config has "write_files:" at the left edge'],
-  ['networkd', 'a cloud-config has "units:" below "coreos:", also for NAME.network'],
+  ['passwd', 'a cloud-config uses "users:" at the top level'],
+  ['systemd', 'a cloud-config uses "units:" under "coreos:"'],
+  ['storage', 'a cloud-config uses "write_files:" at the top level'],
+  ['networkd', 'a cloud-config uses "units:" under "coreos:", also for NAME.network'],
 ]);
 /** Keys of etcd 0.4, and their names in etcd2. */
 const renamed: ReadonlyMap<string, string> = new Map([
@@ -50,16 +50,16 @@ export function placeHint(key: string, parent: string | undefined): string | und
   const other = parent === undefined ? containerLinux.get(key) : undefined;
   if (other !== undefined) return other;
   const next = parent === 'etcd2' ? renamed.get(key) : undefined;
-  if (next !== undefined) return `that is etcd 0.4's: etcd2 has ${next}`;
+  if (next !== undefined) return `this key is for etcd 0.4: etcd2 uses ${next}`;
   const known = places.get(key) ?? [];
   const [place, second, third] = known;
   if (place !== undefined && third === undefined) {
-    if (known.some((one) => one.length === 0)) return 'it belongs at the left edge';
+    if (known.some((one) => one.length === 0)) return 'it belongs at the top level';
     const names = [place, second].flatMap((one) => (one === undefined ? [] : nameOf(one)));
-    return `it belongs below ${names.join(' or ')}`;
+    return `it belongs under ${names.join(' or ')}`;
   }
   if (!otherSystems.has(key)) return undefined;
-  return "a key of other systems' cloud-init, which CoreOS does not have";
+  return "this cloud-init key is for other systems; CoreOS doesn't support it";
 }
 
 function nameOf(path: readonly string[]): string {
@@ -69,26 +69,26 @@ function nameOf(path: readonly string[]): string {
 /** `begin` is the first character behind the key. */
 export function typeHint(node: TreeNode, schema: Schema, begin: string | undefined): string {
   if (node.kind === 'null') {
-    return begin === '#' ? 'it is empty: "#" begins a comment' : 'it is empty';
+    return begin === '#' ? 'it is empty: "#" starts a comment' : 'it is empty';
   }
   const strange = node.kind === 'map' ? lookalike(node.entries[0]?.key ?? '') : undefined;
-  if (strange !== undefined) return `${strange} stands in its first line: type it again`;
+  if (strange !== undefined) return `its first line contains ${strange}: retype it`;
   if (schema.kind === 'int' && node.kind === 'scalar' && node.type === 'float') {
-    return `${wanted.int}: it counts as ${Math.trunc(Number(node.value))}`;
+    return `${wanted.int}: this value is read as ${Math.trunc(Number(node.value))}`;
   }
   const isQuoted =
     node.kind === 'scalar' && node.type === 'string' && (begin === '"' || begin === "'");
   const isPlain = schema.kind !== 'list' && schema.kind !== 'map';
   const cure = isQuoted && isPlain ? 'write it without quotes' : wanted[schema.kind];
-  return `${cure}. As it stands it does not count`;
+  return `${cure}. The current value is ignored`;
 }
 
 const wanted: Readonly<Record<Schema['kind'], string>> = {
-  string: 'write one value',
+  string: 'write a single value',
   bool: 'write true or false',
   int: 'write a whole number',
   float: 'write a number',
-  list: 'write a list: one line for each, with "- " in front',
+  list: 'write a list: one item per line, each starting with "- "',
   map: 'write keys with values, such as "name: a"',
 };
 
@@ -109,5 +109,5 @@ export function valueHint(key: string, text: string, pattern: RegExp): string | 
     .toLowerCase()
     .replace(/(?<![\s.])[\s.]+$/, '');
   if (values?.includes(plain) === true) return `did you mean ${plain}?`;
-  return values && `it is one of ${values.join(', ')}`;
+  return values && `valid values: ${values.join(', ')}`;
 }

@@ -92,14 +92,14 @@ function noHeader(text: string): Finding {
 function headerHint(text: string): string | undefined {
   const lines = textLines(text);
   const line = lines.findIndex((one) => /^\W*cloud-config\b/i.test(one)) + 1;
-  if (line > 1) return `it is in line ${line}: nothing may stand before it`;
+  if (line > 1) return `the header is on line ${line}: move it to the first line`;
   if (line === 1) {
     const strange = findLookalike(lines[0] ?? '');
-    if (strange !== undefined) return `${nameCharacter(strange)} stands in this line`;
-    return 'write it like this, with nothing else in the line';
+    if (strange !== undefined) return `this line contains ${nameCharacter(strange)}`;
+    return 'write exactly #cloud-config, with nothing else on the line';
   }
   const isConfig = /^(coreos|hostname|users|write[_-]files|ssh[_-]authorized[_-]keys):/m.test(text);
-  return isConfig ? 'put #cloud-config in front, as a line of its own' : undefined;
+  return isConfig ? 'add #cloud-config as the first line' : undefined;
 }
 
 function failure(rule: RuleId, message: string, at: Position): Finding {

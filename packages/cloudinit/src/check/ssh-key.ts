@@ -13,15 +13,15 @@ export function keyFields(key: string): readonly string[] {
 /** Why a line is no OpenSSH public key; undefined when it is one. */
 export function whyNoKey(key: string): string | undefined {
   const [name = '', data = ''] = keyFields(key);
-  if (!type.test(name)) return `"${name}" is no key type`;
-  if (data === name) return `"${name}" stands there twice`;
+  if (!type.test(name)) return `"${name}" is not a key type`;
+  if (data === name) return `"${name}" appears twice`;
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(data)) return `"${data.slice(0, 40)}" is not base64`;
   const bytes = Buffer.from(data, 'base64');
   const end = endOfField(bytes, 0);
-  if (bytes.toString('latin1', 4, end) !== name) return 'its data do not begin with its type';
+  if (bytes.toString('latin1', 4, end) !== name) return 'the key data does not match the key type';
   for (let at = end; at < bytes.length;) {
     at = endOfField(bytes, at);
-    if (at > bytes.length) return 'its end is missing';
+    if (at > bytes.length) return 'the key is truncated';
   }
   return undefined;
 }

@@ -60,15 +60,15 @@ function adviseOnStart(store: Store): Advice[] {
   const [first, second] = ways.map((key) => key.replaceAll('_', '-'));
   const found: Advice[] = [];
   if (second !== undefined) {
-    const message = `etcd2 takes only one of ${first} and ${second}`;
-    found.push(advice('two-clusters', keyAt(store, ways[1] ?? ''), message, 'leave one out'));
+    const message = `etcd2 accepts only one of ${first} and ${second}`;
+    found.push(advice('two-clusters', keyAt(store, ways[1] ?? ''), message, 'remove one of them'));
   }
   const listens = textOf(section, 'listen_client_urls') !== '';
   const isTold = textOf(section, 'advertise_client_urls') !== '';
   if (isProxy || !listens || isTold || source.text.includes('ETCD_ADVERTISE_CLIENT')) return found;
   // With discovery, a machine may become a proxy, which advertises no URL.
   const effect = ways.includes('discovery')
-    ? 'tells other machines http://localhost:2379'
+    ? 'advertises http://localhost:2379 to other machines'
     : 'does not start';
   const message = `without advertise-client-urls, etcd2 ${effect}`;
   const hint = 'add advertise-client-urls: http://$private_ipv4:2379';
@@ -85,12 +85,12 @@ function adviseOnPorts({ listenClient, listenPeer }: Store): Advice[] {
     // 0.0.0.0 stands for each address.
     const needless = isEverywhere(url) ? before : url;
     const hint = isOneList
-      ? `leave out ${before.text === url.text ? 'one of them' : needless.text}`
+      ? `remove ${before.text === url.text ? 'one of them' : needless.text}`
       : 'give each listener its own port';
     const message =
       before.text === url.text
         ? `${url.text} is listed twice`
-        : `port ${url.port} is taken by ${before.text}`;
+        : `port ${url.port} is already used by ${before.text}`;
     return [advice('port-given-twice', url.at, message, hint)];
   });
 }
@@ -114,7 +114,7 @@ function adviseOnCertificates(store: Store): Advice[] {
     return told.flatMap((url) => {
       const [own] = listening.filter(({ port }) => port === url.port);
       if (own === undefined || own.scheme === url.scheme) return [];
-      const message = `others are told ${url.scheme}, and port ${url.port} speaks ${own.scheme}`;
+      const message = `this URL advertises ${url.scheme}, but port ${url.port} serves ${own.scheme}`;
       return [advice('https-and-http', url.at, message, `write ${own.scheme}:// in both places`)];
     });
   };
@@ -124,14 +124,14 @@ function adviseOnCertificates(store: Store): Advice[] {
 function adviseOnMembers({ section, source, members, isProxy }: Store): Advice[] {
   const broken = partsOf(section, 'initial_cluster').find(({ text }) => !/^[^=]+=./.test(text));
   if (broken !== undefined) {
-    const message = `"${broken.text}" is no member: members are NAME=URL`;
+    const message = `"${broken.text}" is not a valid member: write NAME=URL`;
     return [advice('initial-cluster', source.partOf(broken.node, broken.text), message)];
   }
   const urls = new Map<string, string>();
   for (const { name, url } of members) {
     const other = urls.get(url.text);
     if (other !== undefined) {
-      const message = `${other} and ${name} have the same URL: etcd2 refuses this`;
+      const message = `${other} and ${name} have the same URL, which etcd2 rejects`;
       return [advice('initial-cluster', url.at, message, 'give each member its own URL')];
     }
     urls.set(url.text, name);
@@ -140,9 +140,9 @@ function adviseOnMembers({ section, source, members, isProxy }: Store): Advice[]
   const count = new Set(all).size;
   const [first] = members;
   if (isProxy || first === undefined || count % 2 === 1) return [];
-  const losses = count === 2 ? 'no loss' : `the loss of ${count / 2 - 1}`;
-  const message = `${count} members survive ${losses}, like ${count - 1}`;
-  const hint = `take ${count - 1} or ${count + 1}`;
+  const losses = count === 2 ? 'no failure' : count === 4 ? '1 failure' : `${count / 2 - 1} failures`;
+  const message = `${count} members tolerate ${losses}, the same as ${count - 1}`;
+  const hint = `use ${count - 1} or ${count + 1} members`;
   return [advice('even-members', first.url.at, message, hint)];
 }
 
@@ -151,8 +151,8 @@ function adviseOnProxy({ members, listenClient }: Store): Advice[] {
   for (const { name, url } of members) {
     const own = listenClient.find((one) => one.port === url.port && isSamePlace(one, url));
     if (own === undefined) continue;
-    const message = `this proxy listens at port ${own.port}, where it looks for ${name}`;
-    const hint = 'let it listen at another port, such as 2379';
+    const message = `this proxy listens on port ${own.port}, where it also expects to find member ${name}`;
+    const hint = 'make it listen on another port, such as 2379';
     return [advice('proxy-loop', own.at, message, hint)];
   }
   return [];
@@ -166,7 +166,7 @@ function adviseOnName(store: Store): Advice[] {
   if (name === '') {
     // CoreOS names a member by its machine.
     if (names.some((one) => /^[0-9a-f]{32}$/.test(one))) return [];
-    const message = 'this member has no name: etcd2 does not find itself in initial-cluster';
+    const message = 'this member has no name: etcd2 cannot find itself in initial-cluster';
     const hint = `add name: ${names.join(' or ')}`;
     return [advice('member-name', keyAt(store, 'initial_cluster'), message, hint)];
   }
@@ -174,7 +174,7 @@ function adviseOnName(store: Store): Advice[] {
   const node = valueOf(section, 'name');
   if (own.length === 0 && node !== undefined) {
     const message = `initial-cluster has no member "${name}": etcd2 does not start`;
-    const hint = `it has ${names.join(', ')}`;
+    const hint = `its members are ${names.join(', ')}`;
     return [advice('member-name', node.at, message, hint)];
   }
   const other = peer.find((url) => !own.some((one) => mayBeSame(one.url, url)));

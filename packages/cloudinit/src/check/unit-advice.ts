@@ -10,7 +10,7 @@ const unitName =
 /** CoreOS ships them and starts them itself, also with another text. */
 const shipped =
   /^(systemd-|sshd|docker|early-docker|containerd|etcd2?\.|fleet\.|flanneld\.|locksmithd|update-engine|ntpd|user-)/;
-const fileNameHint = 'give a file name, without "/"';
+const fileNameHint = 'use a file name without "/"';
 
 export function adviseOnUnits(root: TreeNode, text: string): Advice[] {
   const units = itemsOf(valueOf(root, 'coreos'), 'units');
@@ -56,10 +56,10 @@ function adviseOnName(unit: TreeNode, name: string): Advice[] {
   ];
   if (name === '') return advice('this unit has no name and is skipped', 'add name: NAME.service');
   if (!isFileName(name)) {
-    return advice(`"${name}" is no name of a unit: it is left out`, fileNameHint);
+    return advice(`"${name}" is not a valid unit name, so the unit is skipped`, fileNameHint);
   }
   if (unitName.test(name)) return [];
-  const message = `"${name}" is no name of a unit: its kind is missing`;
+  const message = `"${name}" is not a valid unit name: the unit type is missing`;
   return advice(message, `did you mean ${name}.service?`);
 }
 
@@ -71,11 +71,11 @@ function adviseOnDropIn(unit: string, dropIn: TreeNode): Advice[] {
     return [{ rule: 'drop-in', at, message }];
   }
   if (!isFileName(name)) {
-    const message = `"${name}" is no name of a drop-in: ${unit} is left out`;
+    const message = `"${name}" is not a valid drop-in name, so ${unit} is skipped`;
     return [{ rule: 'drop-in', at, message, hint: fileNameHint }];
   }
   if (name.endsWith('.conf')) return [];
-  const message = `systemd does not read "${name}": a drop-in ends in .conf`;
+  const message = `systemd does not read "${name}": a drop-in name must end in .conf`;
   return [{ rule: 'drop-in', at, message, hint: `write ${name.replace(/\.\w+$/, '')}.conf` }];
 }
 
@@ -83,21 +83,21 @@ function adviseOnDropIn(unit: string, dropIn: TreeNode): Advice[] {
 function adviseOnSecond(unit: TreeNode, before: TreeNode): Advice[] {
   const name = textOf(unit, 'name');
   const [content, known] = [textOf(unit, 'content'), textOf(before, 'content')];
-  const where = `${name} stands in line ${placeOf(before).line} too`;
+  const where = `${name} also appears on line ${placeOf(before).line}`;
   const at = placeOf(unit);
-  const hint = 'leave one of them out';
+  const hint = 'remove one of them';
   if (content !== '' && known !== '' && content !== known) {
     // systemd reads /etc before /run.
     const isHidden = isOn(unit, 'runtime') && !isOn(before, 'runtime');
-    const which = isHidden ? 'that one counts, since this one is "runtime"' : 'this one counts';
+    const which = isHidden ? 'that entry is used, because this one is "runtime"' : 'this entry is used';
     return [
-      { rule: 'unit-given-twice', at, message: `${where}, with another text: ${which}`, hint },
+      { rule: 'unit-given-twice', at, message: `${where}, with different content: ${which}`, hint },
     ];
   }
   const command = textOf(unit, 'command');
   const isSame = content !== '' ? content === known : command !== '';
   if (!isSame || command !== textOf(before, 'command')) return [];
-  const what = content === '' ? `"${command}"` : 'text';
+  const what = content === '' ? `"${command}"` : 'content';
   return [{ rule: 'unit-repeated', at, message: `${where}, with the same ${what}`, hint }];
 }
 
@@ -108,22 +108,22 @@ function adviseOnStart(unit: TreeNode, name: string, isNamed: (name: string) => 
   const content = textOf(unit, 'content');
   if (isOn(unit, 'mask')) {
     if (!/start/.test(command)) return [];
-    const message = `${name} is masked, so that nothing can start it: "${command}" fails`;
-    return [{ rule: 'masked-unit', at: placeOf(unit, 'command'), message, hint: 'leave one out' }];
+    const message = `${name} is masked and cannot be started: "${command}" fails`;
+    return [{ rule: 'masked-unit', at: placeOf(unit, 'command'), message, hint: 'remove "mask" or "command"' }];
   }
   if (content === '' || /\.(network|netdev|link)$/.test(name)) return [];
   const texts = [content, ...itemsOf(unit, 'drop_ins').map((one) => textOf(one, 'content'))];
   const hasInstall = texts.some((one) => /^[ \t]*\[Install\]/m.test(one));
   if (isEnabled && !hasInstall) {
-    const message = 'this does nothing: the text of the unit has no [Install]';
+    const message = 'this has no effect: the unit has no [Install] section';
     const hint = /^(reload-or-)?(re)?start$/.test(command)
-      ? `leave it out: "command: ${command}" works at each boot`
+      ? `remove it: "command: ${command}" runs at every boot`
       : 'add [Install] with WantedBy=multi-user.target, or command: start';
     return [{ rule: 'no-install', at: enable?.keyAt ?? unit.at, message, hint }];
   }
   if (isEnabled || command !== '' || !hasInstall || shipped.test(name)) return [];
   if (isNamed(name)) return [];
-  const message = `nothing starts ${name}: [Install] counts for units with "enable: true"`;
+  const message = `nothing starts ${name}: [Install] applies only to units with "enable: true"`;
   const hint = 'add command: start, or enable: true';
   return [{ rule: 'unit-not-started', at: placeOf(unit), message, hint }];
 }

@@ -66,8 +66,8 @@ function unitText(name: string, node: TreeNode | undefined, isWhole: boolean): r
 
 function adviseOnText({ name, node, text, isWhole }: UnitText, source: Source): Advice[] {
   if (source.line(node.at.line).startsWith('>', node.at.column - 1)) {
-    const message = 'after ">" the lines of this unit become one';
-    return [{ rule: 'unit-line', at: node.at, message, hint: 'write "|" in its place' }];
+    const message = '">" folds the lines of this unit into one line';
+    return [{ rule: 'unit-line', at: node.at, message, hint: 'use "|" instead' }];
   }
   // Nearly all texts have none.
   const lines = placeholderInUnit(text) === undefined ? [] : text.split('\n');
@@ -107,7 +107,7 @@ function adviseOnTimers(root: TreeNode, texts: readonly UnitText[]): readonly Ad
       return [];
     }
     const message = `${name} starts ${target}, which is not in this file`;
-    const hint = `add ${target}, or name another unit by Unit= in [Timer]`;
+    const hint = `add ${target}, or specify another unit with Unit= in [Timer]`;
     return [{ rule: 'timer-alone', at: node.at, message, hint }];
   });
 }
@@ -132,7 +132,7 @@ function adviseOnPrograms(
     const path = valueOf(file, 'path');
     const caller = callers.get(textOf(file, 'path'));
     if (path === undefined || caller === undefined) return [];
-    const message = `${caller} runs this file, and nobody may execute it`;
+    const message = `${caller} runs this file, but it is not executable`;
     return [{ rule: 'not-executable', at: path.at, message, hint: "add permissions: '0755'" }];
   });
 }

@@ -86,9 +86,9 @@ class Validator {
     this.findings.push({
       ...finding,
       rule: 'key-import',
-      message: 'these SSH keys are fetched when a node boots: without a network it gets none',
+      message: 'these SSH keys are fetched at boot, which fails without network access',
       referenceMessage: finding.message,
-      hint: 'put the keys into ssh-authorized-keys',
+      hint: 'put the keys in ssh-authorized-keys',
     });
   }
 
@@ -145,7 +145,7 @@ class Validator {
     const { value } = discovery;
     if (value.kind === 'scalar' && value.type === 'string' && isRequestUri(value.text)) return;
     const path = [coreos?.written, etcd?.written, discovery.written];
-    const hint = "put a URL that your discovery service's /new?size=3 gives";
+    const hint = "use the URL returned by your discovery service's /new?size=3";
     const place = placeOf(discovery.keyAt, path);
     this.#add('discovery-url', place, 'discovery URL is not valid', hint);
   }
@@ -179,7 +179,7 @@ class Validator {
     if (!posix.dirname(clean).startsWith('/usr')) return;
     const message = 'file cannot be written to a read-only filesystem';
     const place = placeOf(target.keyAt, [...path, target.written]);
-    this.#add('read-only-path', place, message, 'write it below /etc or /opt');
+    this.#add('read-only-path', place, message, 'write it under /etc or /opt');
   }
 
   checkMisplaced(root: TreeNode): void {
@@ -209,7 +209,7 @@ function keyHint(
   known: ReadonlyMap<string, Schema> = new Map(),
 ): string | undefined {
   const strange = lookalike(key);
-  if (strange !== undefined) return `${strange} stands in this key: type it again`;
+  if (strange !== undefined) return `this key contains ${strange}: retype it`;
   const names = [...known.keys()].filter((one) => one !== 'etcd');
   const near = nearestName(key, names);
   if (near !== undefined) return `did you mean ${near.replaceAll('_', '-')}?`;

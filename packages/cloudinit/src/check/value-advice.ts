@@ -52,7 +52,7 @@ export function adviseOnValues(
 /** `part` is what is meant of the value. */
 type Words = Omit<Advice, 'at'> & { readonly part?: string };
 
-export const putValue = 'put the value in its place';
+export const putValue = 'replace it with a value';
 
 /** The name of a character that looks like another one. */
 export function lookalike(text: string): string | undefined {
@@ -65,8 +65,8 @@ function strangeCharacter({ text }: ScalarNode): Words | undefined {
   if (found === undefined) return undefined;
   return {
     rule: 'strange-character',
-    message: `${found} is part of this value`,
-    hint: 'type it again',
+    message: `this value contains ${found}`,
+    hint: 'retype it',
   };
 }
 
@@ -82,11 +82,11 @@ function noVariable({ text }: ScalarNode): Words | undefined {
   if (part === undefined) return undefined;
   const plain = part.replace(/[{}]/g, '');
   const isMeant = /^\$(public|private)_ipv[46]$/.test(plain);
-  const hint = isMeant ? `write ${plain}, without braces` : `there are ${variables}`;
+  const hint = isMeant ? `write ${plain}, without braces` : `the supported variables are ${variables}`;
   return {
     rule: 'unknown-variable',
     part,
-    message: `${part} is no variable and stays as it is`,
+    message: `${part} is not a known variable and is left unchanged`,
     hint,
   };
 }
@@ -98,7 +98,7 @@ function decimalMode({ text }: ScalarNode): Words | undefined {
   if (meant === undefined || usualModes.has(text) || /[89]/.test(text)) return undefined;
   return {
     rule: 'decimal-mode',
-    message: `${text} gives the mode 0${text}`,
+    message: `${text} sets the mode 0${text}`,
     hint: `${text} is 0${meant} as a decimal number: write '0${meant}'`,
   };
 }
@@ -111,15 +111,15 @@ export function decimalAsMode(text: string): string | undefined {
 
 function brokenSetting({ text }: ScalarNode): Words | undefined {
   if (/\\(?:\s|$)/.test(text)) {
-    const message = 'the backslash is part of this value, and breaks the setting';
+    const message = 'the backslash becomes part of this value and breaks the setting';
     return {
       rule: 'broken-setting',
       part: '\\',
       message,
-      hint: 'leave it out: YAML needs none to go on in the next line',
+      hint: 'remove it: YAML values continue on the next line without a backslash',
     };
   }
   if (!text.includes('"')) return undefined;
-  const message = 'the quote in this value ends the setting';
-  return { rule: 'broken-setting', part: '"', message, hint: 'leave it out' };
+  const message = 'the quote in this value cuts the setting short';
+  return { rule: 'broken-setting', part: '"', message, hint: 'remove it' };
 }

@@ -48,12 +48,12 @@ function unfilled(value: string): string | undefined {
   const url = value.replace(/\$(?:public|private)_ipv[46]/g, '10.0.0.1');
   const part = placeholderIn(url) ?? unknownVariable(url) ?? (stopgap.test(url) ? url : undefined);
   if (part !== undefined) return `${part} was never filled in`;
-  if (!/^https?:\/\/[^/]/.test(url)) return `${value} is no URL`;
+  if (!/^https?:\/\/[^/]/.test(url)) return `${value} is not a URL`;
   const token = /^https?:\/\/[^/]+\/(?:.*\/)?([^/?#]+)\/?(?:[?#].*)?$/.exec(url)?.[1];
-  if (token === undefined) return 'the URL ends without a token';
+  if (token === undefined) return 'the URL has no token';
   if (stopgap.test(token)) return `${token} was never filled in`;
   if (token === 'new' && publicService.test(url)) {
-    return 'this URL makes tokens, and has none itself';
+    return 'this URL creates tokens: use the URL that it returns';
   }
   return undefined;
 }

@@ -63,9 +63,9 @@ function changedContent(old: Effect, now: Effect, secrets: boolean): readonly st
   const [a, b] = [old.bytes, now.bytes];
   if (a === undefined || b === undefined || a.equals(b)) return [];
   const isText = [a, b].every((bytes) => Buffer.from(bytes.toString()).equals(bytes));
-  if (!isText) return [`no text: ${a.length} bytes before, ${b.length} bytes now`];
+  if (!isText) return [`binary content: ${a.length} bytes before, ${b.length} bytes now`];
   const isPrivate = [old, now].some(({ facts }) => /00$/.test(facts.get('mode') ?? ''));
-  if (isPrivate && !secrets) return ['the content differs, and is for its owner alone'];
+  if (isPrivate && !secrets) return ['the content differs (hidden, because only its owner may read it)'];
   const [before, after] = [linesOf(a), linesOf(b)];
   if (secrets) return changedLines(before, after);
   const shown = { before: withoutSecrets(before), after: withoutSecrets(after) };
@@ -76,7 +76,7 @@ function changedContent(old: Effect, now: Effect, secrets: boolean): readonly st
 function linesOf(bytes: Buffer): readonly string[] {
   const lines = bytes.toString().split('\n');
   const last = lines.pop() ?? '';
-  return last === '' ? lines : [...lines, `${last} (without an end of line)`];
+  return last === '' ? lines : [...lines, `${last} (no newline at end of file)`];
 }
 
 /** Compares only what both do. */

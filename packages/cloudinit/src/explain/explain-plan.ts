@@ -83,7 +83,7 @@ function storeStart(steps: readonly Step[]): readonly Written[] {
       /^etcd2?\.service$/.test(step.unit),
   );
   if (!isConfigured || isSettled) return [];
-  const words = `starts ${unit}, since the file configures it: other machines do not`;
+  const words = `starts ${unit}, because the file configures it (only on Corral nodes)`;
   return [{ step: { kind: 'command', subject: unit, words, line: null }, bytes: undefined }];
 }
 
@@ -93,13 +93,13 @@ type Explained = Omit<ExplainedStep, 'line'> & { readonly line?: number | null }
 function explain(step: Step, texts: UnitTexts): Explained | undefined {
   switch (step.kind) {
     case 'hostname':
-      return { kind: 'hostname', subject: step.name, words: `is called ${step.name}` };
+      return { kind: 'hostname', subject: step.name, words: `sets the host name to ${step.name}` };
     case 'user':
       return { kind: 'user', subject: step.user.name, words: userWords(step.user) };
     case 'ssh-keys':
       return { kind: 'ssh-keys', subject: step.user, words: keysWords(step.user, step.keys) };
     case 'import-keys': {
-      const words = `lets the SSH keys of ${whose(step.from)} log in as ${step.user}`;
+      const words = `authorizes the SSH keys of ${whose(step.from)} for ${step.user}`;
       return { kind: 'ssh-keys', subject: step.user, words };
     }
     case 'file':
@@ -161,7 +161,7 @@ function explainFile(step: Step & { readonly kind: 'file' }): Explained {
     const shown = settings.map(withoutSecret);
     return { kind: 'settings', subject: unit, words: `configures ${unit}`, file, settings: shown };
   }
-  return { kind: 'drop-in', subject: unit, words: `changes ${unit} by ${dropIn}`, file };
+  return { kind: 'drop-in', subject: unit, words: `adds drop-in ${dropIn} to ${unit}`, file };
 }
 
 /** The texts that the config writes for each unit. */
@@ -184,8 +184,8 @@ function unitTexts(steps: readonly Step[]): UnitTexts {
 function enableWords(unit: string, texts: UnitTexts): string {
   const text = texts.get(unit);
   return text?.isWhole === true && !text.hasInstall
-    ? `enables ${unit}, which changes nothing: it has no [Install] section`
-    : `enables ${unit}: boots start it`;
+    ? `enables ${unit}, which has no effect: it has no [Install] section`
+    : `enables ${unit}, so it starts at boot`;
 }
 
 /** A "line N" in front of a message becomes the line of the step. */

@@ -9,17 +9,17 @@ export function isShippedUser(name: string): boolean {
   return ['root', 'core'].includes(name);
 }
 
-export const hostsWords = 'lets /etc/hosts lead the host name to 127.0.0.1';
+export const hostsWords = 'maps the host name to 127.0.0.1 in /etc/hosts';
 
 const commands: Readonly<Record<string, (unit: string) => string>> = {
   start: (unit) => `starts ${unit}`,
   stop: (unit) => `stops ${unit}`,
   restart: (unit) => `restarts ${unit}`,
-  reload: (unit) => `lets ${unit} read its configuration again`,
-  'try-restart': (unit) => `restarts ${unit} if it runs`,
-  'reload-or-restart': (unit) => `lets ${unit} read its configuration again, or restarts it`,
+  reload: (unit) => `reloads ${unit}`,
+  'try-restart': (unit) => `restarts ${unit} if it is running`,
+  'reload-or-restart': (unit) => `reloads ${unit}, or restarts it`,
   'reload-or-try-restart': (unit) =>
-    `lets ${unit} read its configuration again, or restarts it if it runs`,
+    `reloads ${unit}, or restarts it if it is running`,
 };
 
 export function commandWords(command: string, unit: string): string {
@@ -31,7 +31,7 @@ export function userWords(user: UserConfig): string {
   const { name, passwd, groups, primaryGroup, shell, homedir, system, noCreateHome } = user;
   if (isShippedUser(name)) {
     return passwd === ''
-      ? `leaves user ${name} as it is: CoreOS has it already`
+      ? `leaves user ${name} unchanged: it already exists on CoreOS`
       : `sets the password of user ${name}`;
   }
   const all = [...new Set([primaryGroup, ...groups])].filter((group) => group !== '');
@@ -39,7 +39,7 @@ export function userWords(user: UserConfig): string {
     passwd === '' ? 'without a password' : 'with a password',
     ...(all.length === 0 ? [] : [`in ${all.length === 1 ? 'group' : 'groups'} ${all.join(', ')}`]),
     ...(shell === '' ? [] : [`shell ${shell}`]),
-    ...(noCreateHome ? ['no home folder'] : homedir === '' ? [] : [`home ${homedir}`]),
+    ...(noCreateHome ? ['no home directory'] : homedir === '' ? [] : [`home ${homedir}`]),
   ];
   return `creates ${system ? 'system user' : 'user'} ${name}: ${facts.join('; ')}`;
 }
@@ -47,12 +47,12 @@ export function userWords(user: UserConfig): string {
 export function keysWords(user: string, keys: readonly string[]): string {
   const good = keys.filter((key) => whyNoKey(key) === undefined);
   const bad = keys.length - good.length;
-  const unusable = bad === 0 ? '' : `; ${bad} of the lines ${bad === 1 ? 'is' : 'are'} no key`;
+  const unusable = bad === 0 ? '' : `; ${bad} of the lines ${bad === 1 ? 'is' : 'are'} not valid`;
   if (good.length === 0) return `writes no usable SSH key for ${user}${unusable}`;
   const names = good.slice(0, namedKeysMax).map(keyName);
   if (good.length > namedKeysMax) names.push(`${good.length - namedKeysMax} more`);
   const count = good.length === 1 ? 'an SSH key' : `${good.length} SSH keys`;
-  return `lets ${count} log in as ${user}: ${names.join(', ')}${unusable}`;
+  return `authorizes ${count} for ${user}: ${names.join(', ')}${unusable}`;
 }
 
 /** "0644" and "root", which is the owner where the config names none. */
@@ -69,5 +69,5 @@ export function rightsOf({ mode, owner }: { readonly mode: number; readonly owne
 /** The comment, by which people know their keys; its type where it has none. */
 export function keyName(key: string): string {
   const [type = '', , ...comment] = keyFields(key);
-  return comment.length === 0 ? `one of type ${type}` : comment.join(' ');
+  return comment.length === 0 ? `a key of type ${type}` : comment.join(' ');
 }

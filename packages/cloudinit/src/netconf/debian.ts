@@ -12,7 +12,7 @@ type Options = {
 };
 
 export function convertDebian(network: unknown): NetworkFiles {
-  if (typeof network !== 'string') throw failed('the network configuration is not a text');
+  if (typeof network !== 'string') throw failed('the network configuration is not a string');
   const problems: string[] = [];
   const layers = splitStanzas(network).flatMap(([start = '', ...lines]) => {
     const [kind = '', ...words] = start.split(/\s+/);
@@ -57,7 +57,7 @@ function layerOf(name: string, method: string, options: Options, problems: strin
   if (raw !== undefined || name.includes('.')) {
     const device: Device = { kind: 'vlan', id: vlanId(name), mac };
     if (raw?.length === 1) return { name, settings, device, below: raw };
-    problems.push(`VLAN ${name} is on top of no interface: name one with vlan_raw_device`);
+    problems.push(`VLAN ${name} has no parent interface: specify one with vlan_raw_device`);
     return { name, settings, device, below: [] };
   }
   const below = words.get('bond-slaves');
@@ -79,7 +79,7 @@ function settingsOf(name: string, method: string, options: Options, problems: st
 
 function staticSettings(name: string, options: Options, problems: string[]): Settings {
   const leftOut = (what: string): void => {
-    problems.push(`interface ${name}: "${what}" is not understood and left out`);
+    problems.push(`interface ${name}: "${what}" is not supported and is ignored`);
   };
   const one = (option: string): string => {
     const words = options.words.get(option) ?? [];

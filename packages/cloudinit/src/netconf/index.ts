@@ -18,7 +18,7 @@ export type Converter = (typeof converters)[number];
  * and packet, and guestinfo's keys with their values for vmware. Throws CloudinitError E_NETCONF.
  */
 export function convertNetconf(converter: Converter, network: unknown): NetworkFiles {
-  if (network === undefined) throw failed('the data source tells nothing of the network');
+  if (network === undefined) throw failed('the data source has no network configuration');
   switch (converter) {
     case 'debian':
       return convertDebian(network);

@@ -61,7 +61,7 @@ function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
 function asText(value: unknown, path: string): string {
   const known = value ?? '';
   if (typeof known === 'string') return known;
-  throw unfit(path, 'a text');
+  throw unfit(path, 'a string');
 }
 
 function pathOf(place: Place, key: string): string {

@@ -37,7 +37,7 @@ export function stackInterfaces(given: readonly Layer[]): Interface[] {
     // A circle has no end.
     if (level > levelsMax) {
       throw failed(
-        `too many interfaces on top of each other, or in a circle: ${JSON.stringify(name)} is one`,
+        `interfaces are stacked too deeply or in a cycle, including ${JSON.stringify(name)}`,
       );
     }
     const depth = (above.get(name) ?? []).reduce(

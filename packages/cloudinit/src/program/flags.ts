@@ -90,23 +90,23 @@ const helpText = `Usage of coreos-cloudinit:
   -from-file=FILE       read user-data from this file
   -from-url=URL         from this URL
   -from-proc-cmdline    from the URL after cloud-config-url= in /proc/cmdline
-  -from-configdrive=DIR from the OpenStack config drive that is mounted there
-  -from-waagent=DIR     from the folder of Azure's agent
+  -from-configdrive=DIR from the OpenStack config drive mounted at DIR
+  -from-waagent=DIR     from the Azure agent's directory
   -from-ec2-metadata=URL, -from-gce-metadata=URL, -from-digitalocean-metadata=URL,
   -from-packet-metadata=URL
-                        from the metadata service with this root
+                        from the metadata service at this base URL
   -from-vmware-ovf-env=FILE, -from-vmware-guestinfo
-                        from VMware's environment of the machine
-  -oem=NAME             the flags for a platform: ${[...presets.keys()].join(', ')}
-  -convert-netconf=FORM apply the platform's network, too; FORM: ${converters.join(', ')}
-  -root=DIR             apply below this folder instead of the machine
-  -validate             check only; findings are printed, exit 1 when there is one
-  -report=FORM          reference (the original's lines) or pretty (exact places, with the text)
-  -rules=RELEASE        check by the rules of release 1.9.3 (the default) or 1.14
+                        from a VMware OVF environment, or from guestinfo
+  -oem=NAME             use the preset flags of a platform: ${[...presets.keys()].join(', ')}
+  -convert-netconf=FORM also apply the platform's network configuration; FORM: ${converters.join(', ')}
+  -root=DIR             apply under this directory instead of to this machine
+  -validate             only validate; print the findings and exit with 1 if there are any
+  -report=FORM          reference (as the original prints it) or pretty (exact positions and hints)
+  -rules=RELEASE        validate with the rules of release 1.9.3 (the default) or 1.14
   -ssh-key-name=NAME    name under which SSH keys are registered (coreos-cloudinit)
   -workspace=DIR        where scripts are stored (/var/lib/coreos-cloudinit)
-  -fetch-attempts=N     how often a URL is asked that does not answer (15)
-  -ignore-failure       a failed parse does not make the exit code 1
+  -fetch-attempts=N     maximum number of attempts to fetch a URL (15)
+  -ignore-failure       exit with 0 even if the user-data cannot be parsed
   -version              print the version
 With several sources, the first that can be read is used.
 `;
@@ -219,7 +219,7 @@ function readReport(text: string): Arguments['report'] {
 
 function readAttempts(text: string): number {
   if (/^[1-9]\d{0,3}$/.test(text)) return Number(text);
-  throw invalid('fetch-attempts', text, 'give a number from 1 to 9999');
+  throw invalid('fetch-attempts', text, 'use a number from 1 to 9999');
 }
 
 function readRules(text: string): Release {

@@ -109,7 +109,7 @@ async function run(options: Arguments, io: Io, machine: Machine): Promise<number
   if (network === undefined) return 1;
   // The original is found on CoreOS only; here a slip on a laptop would rewrite the laptop.
   if (options.root === '' && !existsSync(join(machine.root, coreosFolder))) {
-    log(`this machine is no CoreOS node (no ${coreosFolder}): give a folder with -root=DIR`);
+    log(`this machine is not a CoreOS node (no ${coreosFolder}): specify a directory with -root=DIR`);
     return 1;
   }
   const script = data.kind === 'script' ? plain : undefined;
@@ -155,7 +155,7 @@ async function tried<T>(
 function withAddresses(text: string, addresses: Addresses, log: (line: string) => void): string {
   for (const name of unresolvedNames(text, addresses)) {
     const variable = `COREOS_${name.slice(1).toUpperCase()}`;
-    log(`warning: ${name} has no value and becomes nothing; set ${variable}`);
+    log(`warning: ${name} has no value and is replaced with an empty string; set ${variable}`);
   }
   return substitute(text, addresses);
 }

@@ -14,18 +14,18 @@ type Kind = {
 const hiddenLineEnd = /[\u0085\u2028\u2029]/;
 
 const kinds: readonly Kind[] = [
-  { pattern: /\t/, name: 'a tab', cure: 'indent with blanks', isText: true },
-  { pattern: /[\u00a0\u202f]/, name: 'a no-break space', cure: 'type a blank' },
-  { pattern: /[\u1680\u2000-\u200a\u205f\u3000]/, name: 'a special blank', cure: 'type a blank' },
-  { pattern: hiddenLineEnd, name: 'a special line end', cure: 'end the line there' },
+  { pattern: /\t/, name: 'a tab', cure: 'indent with spaces', isText: true },
+  { pattern: /[\u00a0\u202f]/, name: 'a no-break space', cure: 'use a regular space' },
+  { pattern: /[\u1680\u2000-\u200a\u205f\u3000]/, name: 'a special space', cure: 'use a regular space' },
+  { pattern: hiddenLineEnd, name: 'a special line break', cure: 'use a regular line break' },
   { pattern: /[\u00ad\u180e\ufeff]|\p{Cf}/u, name: 'an invisible character', cure: 'delete it' },
   {
     pattern: /[\u2018-\u201f\u00ab\u00bb\u2039\u203a]/,
     name: 'a curly quote',
-    cure: 'type a straight one',
+    cure: 'use a straight quote',
   },
-  { pattern: /[\u2010-\u2015\u2212]/, name: 'a dash', cure: 'type a hyphen', isText: true },
-  { pattern: /[\uff1a\ufe55]/, name: 'a wide colon', cure: 'type a plain one', isText: true },
+  { pattern: /[\u2010-\u2015\u2212]/, name: 'a dash', cure: 'use a hyphen', isText: true },
+  { pattern: /[\uff1a\ufe55]/, name: 'a wide colon', cure: 'use a regular colon', isText: true },
   { pattern: /\p{Cc}/u, name: 'a control character', cure: 'delete it' },
 ];
 
@@ -74,7 +74,7 @@ export function nameCharacter(character: string): string {
 /** Names the character that stands where one of YAML's marks belongs, and says what to do. */
 export function explainCharacter(character: string): string {
   const cure = kindOf(character)?.cure ?? 'delete it';
-  return `${nameCharacter(character)} stands here: ${cure}`;
+  return `found ${nameCharacter(character)}: ${cure}`;
 }
 
 function kindOf(character: string): Kind | undefined {

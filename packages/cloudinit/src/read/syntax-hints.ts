@@ -6,8 +6,8 @@ import type { YamlLines } from './yaml-lines.js';
 /** Text that people paste and tools leave behind, by the text where YAML fails. */
 const leftovers: readonly (readonly [RegExp, string])[] = [
   [/^(?:<{7}|={7}|>{7})/, 'a merge conflict was never resolved'],
-  [/^```/, 'a fence of Markdown: leave the line out'],
-  [/^[\w-]+:[^\s/]/, '":" needs a blank behind it'],
+  [/^```/, 'this is a Markdown code fence: remove the line'],
+  [/^[\w-]+:[^\s/]/, 'add a space after ":"'],
   [/^([%@`])/, 'a value that begins with $1 needs quotes'],
 ];
 
@@ -35,22 +35,22 @@ export function explainSyntax(message: string, at: Position, lines: YamlLines): 
     return { at, hint: found[1].replace('$1', () => part) };
   }
   const quote = lines.openQuote(at.line);
-  if (quote !== undefined) return { at, hint: `the quote in line ${quote} is never closed` };
+  if (quote !== undefined) return { at, hint: `the quote on line ${quote} is never closed` };
   const block = blockAbove(at, lines);
   if (block !== undefined) {
-    return { at, hint: `the text of \`${block}\` has to be indented further than \`${block}\`` };
+    return { at, hint: `the content of \`${block}\` must be indented further than \`${block}\`` };
   }
   if (message.startsWith('mapping values')) return explainColon(at, lines);
   if (message.startsWith("could not find expected ':'")) return { at, hint: noColon(at, lines) };
   if (message.startsWith('block sequence entries')) {
-    return { at, hint: 'a list begins on a line of its own' };
+    return { at, hint: 'a list must start on its own line' };
   }
   const key = lines.keyOf(at.line);
   if (/^did not find expected (key|'-')/.test(message) && at.column === 1 && key !== undefined) {
-    return { at, hint: `\`${key}\` lines up with no key above it` };
+    return { at, hint: `\`${key}\` is not aligned with any key above it` };
   }
   const isBehindQuote = /["']\s*$/.test(lines.at(at.line).slice(0, at.column - 1));
-  return { at, hint: isBehindQuote ? 'the quote before it ends the value' : undefined };
+  return { at, hint: isBehindQuote ? 'the preceding quote ends the value' : undefined };
 }
 
 function explainColon(at: Position, lines: YamlLines): SyntaxError {
@@ -65,8 +65,8 @@ function explainColon(at: Position, lines: YamlLines): SyntaxError {
 function noColon(at: Position, lines: YamlLines): string {
   const text = lines.from(at).trim();
   return /\s/.test(text)
-    ? 'this line has no ":" behind its key'
-    : `\`${text}\` has no ":" behind it`;
+    ? 'this line has no ":" after its key'
+    : `\`${text}\` is not followed by ":"`;
 }
 
 /** The key of a `|` or `>` whose text begins too far left to be one. */

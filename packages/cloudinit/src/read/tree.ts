@@ -30,7 +30,7 @@ function beyondLimit(text: string): YamlProblem | undefined {
   if (bytes.length <= limits.textBytes) return undefined;
   const before = bytes.toString('utf8', 0, limits.textBytes).split('\n');
   const at = { line: before.length, column: (before.at(-1) ?? '').length + 1 };
-  const hint = 'put large files where the machine can fetch them';
+  const hint = 'have a unit download large files instead of embedding them';
   return new YamlProblem(`larger than ${inMebibytes(limits.textBytes)}`, at, {
     rule: 'limit',
     hint,

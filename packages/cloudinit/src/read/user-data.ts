@@ -50,10 +50,10 @@ function noteOnBytes(bytes: Buffer): string | undefined {
   const start = bytes.toString('latin1', 0, 3);
   if (start === '\u00ef\u00bb\u00bf') return markNote.message;
   if (/^(?:\u00ff\u00fe|\u00fe\u00ff|\0|.\0)/s.test(start)) {
-    return 'other machines refuse UTF-16: save the file as UTF-8';
+    return 'CoreOS rejects UTF-16: save the file as UTF-8';
   }
   if (!bytes.includes('\r') || bytes.includes('\n')) return undefined;
-  return 'other machines refuse the line ends of this file: save it with those of Linux or Windows';
+  return 'CoreOS rejects CR line endings: save the file with LF or CRLF';
 }
 
 /** A JSON object that says it is an Ignition config; those are for another program. */

@@ -20,7 +20,7 @@ export const markNote: Note = {
   rule: 'file-form',
   line: 1,
   column: 1,
-  message: 'other machines refuse a file with a byte-order mark: save it without one',
+  message: 'CoreOS rejects a file with a byte-order mark: save it without one',
 };
 
 /** Text that may stand before the header: whole lines, then blanks. */
@@ -57,20 +57,20 @@ function noteOn(before: string): Note {
   const [first = ''] = before.split('\n', 1);
   const what = nameOf(first.trim());
   const place = before.includes('\n')
-    ? `in the first line, before this ${what}`
-    : 'at the left edge';
+    ? `on the first line, before this ${what}`
+    : 'without indentation';
   return {
     rule: 'mark-before-header',
     line: 1,
     column: 1,
-    message: `other machines want #cloud-config ${place}`,
+    message: `CoreOS requires #cloud-config ${place}`,
   };
 }
 
 function nameOf(line: string): string {
   if (line === '') return 'empty line';
   if (line.startsWith('#')) return 'comment';
-  return line.startsWith('---') ? 'mark' : 'fence';
+  return line.startsWith('---') ? 'document marker' : 'code fence';
 }
 
 function noteOnFence(before: string): Note {
@@ -79,6 +79,6 @@ function noteOnFence(before: string): Note {
     rule: 'file-form',
     line,
     column: 1,
-    message: 'other machines fail at this fence of Markdown',
+    message: 'CoreOS fails on this Markdown code fence',
   };
 }

@@ -130,7 +130,7 @@ export function controlCharacter(text: string): YamlProblem | undefined {
   if (at < 0) return undefined;
   const before = text.slice(0, at).split('\n');
   const place = { line: before.length, column: (before.at(-1) ?? '').length + 1 };
-  const hint = `${nameCharacter(text[at] ?? '')} stands here: delete it`;
+  const hint = `found ${nameCharacter(text[at] ?? '')}: delete it`;
   return new YamlProblem('control characters are not allowed', place, { hint });
 }
 

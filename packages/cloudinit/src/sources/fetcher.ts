@@ -37,7 +37,7 @@ export class Fetcher {
   ): Promise<string | undefined> {
     try {
       const { status } = await this.#ask(checked(url), headers, limits.textBytes, signal);
-      return isGood(status) ? undefined : `${withoutPassword(url)} answers ${status}`;
+      return isGood(status) ? undefined : `${withoutPassword(url)} returned HTTP status ${status}`;
     } catch (error) {
       // The source is there: waiting would not help, and reading it reports the limit.
       return exceededLimit(error) === undefined ? errorMessage(error) : undefined;
@@ -86,7 +86,7 @@ export class Fetcher {
   async #ask(url: string, headers: Headers, bytesMax: number, outer?: AbortSignal): Promise<HttpAnswer> {
     const late = new AbortController();
     const why = new Error(
-      `${withoutPassword(url)} did not answer within ${timeoutMs / 1_000} seconds`,
+      `${withoutPassword(url)} did not respond within ${timeoutMs / 1_000} seconds`,
     );
     const timer = this.#surroundings.clock.setTimer(timeoutMs, () => late.abort(why));
     const signal = outer === undefined ? late.signal : AbortSignal.any([late.signal, outer]);

@@ -28,7 +28,7 @@ export function readIfThere(path: string, bytesMax: number = limits.metadataByte
 export function whyNotThere(path: string): string | undefined {
   try {
     const isThere = statSync(path, { throwIfNoEntry: false }) !== undefined;
-    return isThere ? undefined : `there is no ${path}`;
+    return isThere ? undefined : `${path} does not exist`;
   } catch {
     return undefined;
   }

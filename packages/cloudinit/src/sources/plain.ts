@@ -66,9 +66,9 @@ export function cloudsigmaSource(productFile: string): Source {
     whyNot() {
       const product = readIfThere(productFile)?.toString('utf8') ?? '';
       return product.startsWith('CloudSigma')
-        ? 'the server context comes over a serial port, which this program does not read; ' +
-            'give the user-data with -from-file=FILE or -from-url=URL'
-        : 'this machine is no server of CloudSigma';
+        ? 'the server context is provided on a serial port, which this program does not read; ' +
+            'pass the user-data with -from-file=FILE or -from-url=URL'
+        : 'this machine is not a CloudSigma server';
     },
     userData: () => Buffer.alloc(0),
   };

@@ -16,6 +16,6 @@ export async function fetchKeys(
       : `${surroundings.githubApi}users/${encodeURIComponent(from.user)}/keys`;
   const place = withoutPassword(url);
   const list = parseJson(await new Fetcher(surroundings).get(url), place);
-  if (!Array.isArray(list)) throw new Error(`${place}: this is no list of keys`);
+  if (!Array.isArray(list)) throw new Error(`${place}: the response is not a list of keys`);
   return list.map((one) => textAt(one, 'key')).filter((key) => key !== '');
 }

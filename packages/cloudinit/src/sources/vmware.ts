@@ -37,7 +37,7 @@ export function ovfSource(file: string, fetcher: Fetcher): Source {
 
 const asker = 'vmware-rpctool';
 const instead =
-  'give an OVF environment with -from-vmware-ovf-env=FILE, or a file with -from-file=FILE';
+  'pass an OVF environment with -from-vmware-ovf-env=FILE, or a file with -from-file=FILE';
 
 /** The hypervisor's back door, which needs instructions that only its own tools have. */
 export function guestinfoSource(productFile: string, run: Run, fetcher: Fetcher): Source {
@@ -55,9 +55,9 @@ export function guestinfoSource(productFile: string, run: Run, fetcher: Fetcher)
     mayAppear: false,
     async whyNot() {
       const product = readIfThere(productFile)?.toString('utf8') ?? '';
-      if (!product.startsWith('VMware')) return `this machine is no guest of VMware; ${instead}`;
+      if (!product.startsWith('VMware')) return `this machine is not a VMware guest; ${instead}`;
       const { code } = await run(asker, ['info-get guestinfo.ovfEnv']);
-      return code === 127 ? `it needs ${asker} of open-vm-tools; ${instead}` : undefined;
+      return code === 127 ? `it needs ${asker} from open-vm-tools; ${instead}` : undefined;
     },
     userData: async () => userDataFrom(await read(), fetcher),
     metadata: async () => metadataFrom(await read()),

@@ -83,5 +83,5 @@ function plain(text: string): string {
 }
 
 function broken(text: string, at: number): Error {
-  return new Error(`line ${text.slice(0, at).split('\n').length}: this is no well-formed XML`);
+  return new Error(`line ${text.slice(0, at).split('\n').length}: the XML is not well-formed`);
 }

@@ -72,7 +72,7 @@ coreos:
       '-5',
       '-6',
       '+five',
-      '+6 (without an end of line)',
+      '+6 (no newline at end of file)',
     ]);
   });
 });

@@ -40,13 +40,13 @@ ssh_authorized_keys: ["${key}"]
 `;
 
     expect(told(body)).toEqual([
-      '2 is called n1',
+      '2 sets the host name to n1',
       '4 creates user ann: with a password; in groups wheel, docker',
-      '4 lets 2 SSH keys log in as ann: ann@desk, ann@lab; 1 of the lines is no key',
+      '4 authorizes 2 SSH keys for ann: ann@desk, ann@lab; 1 of the lines is not valid',
       '11 sets the password of user core',
-      '12 leaves user core as it is: CoreOS has it already',
+      '12 leaves user core unchanged: it already exists on CoreOS',
       "13 User object has no 'name' field, skipping",
-      '14 lets an SSH key log in as core: one of type ssh-ed25519',
+      '14 authorizes an SSH key for core: a key of type ssh-ed25519',
     ]);
   });
 
@@ -65,12 +65,12 @@ coreos:
     expect(told(body)).toEqual([
       '3 writes /etc/motd',
       '8 sets GROUP=beta in /etc/coreos/update.conf',
-      '4 lets /etc/hosts lead the host name to 127.0.0.1',
+      '4 maps the host name to 127.0.0.1 in /etc/hosts',
       '9 writes /run/flannel/options.env',
       '6 configures etcd2.service',
       '7 configures fleet.service',
       '8 restarts update-engine.service',
-      '- starts etcd2.service, since the file configures it: other machines do not',
+      '- starts etcd2.service, because the file configures it (only on Corral nodes)',
     ]);
     expect(steps[0]?.file).toEqual({ path: '/etc/motd', mode: '0600', owner: 'core', size: 5 });
     expect(steps[4]?.settings).toEqual([
@@ -100,13 +100,13 @@ coreos:
 
     expect(told(body)).toEqual([
       '4 writes unit web.service',
-      '4 enables web.service, which changes nothing: it has no [Install] section',
+      '4 enables web.service, which has no effect: it has no [Install] section',
       '14 changes job.service by 10-a.conf',
-      '10 enables job.service: boots start it',
+      '10 enables job.service, so it starts at boot',
       '15 masks fleet.service: nothing can start it',
       '4 starts web.service',
       '15 stops fleet.service',
-      '16 unit "a/b.service": a unit\'s name is a file name, without "/"',
+      '16 unit "a/b.service": a unit\'s name must be a file name without "/"',
     ]);
   });
 });
@@ -118,7 +118,7 @@ it('the words are one line, whatever the file says, and the bytes are for those 
   const written = explainWritten(config, {});
 
   expect(written.map(({ step }) => step.words)).toEqual([
-    String.raw`is called a\u001b[31m\u000ab`,
+    String.raw`sets the host name to a\u001b[31m\u000ab`,
     String.raw`writes /\u202ea`,
   ]);
   expect(written[1]?.bytes?.toString()).toBe('secret');

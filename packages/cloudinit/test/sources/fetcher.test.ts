@@ -81,7 +81,7 @@ describe('GET', () => {
     await once(server, 'request');
     await clock.advance(10_000);
 
-    expect(await why).toBe(`${url} did not answer within 10 seconds`);
+    expect(await why).toBe(`${url} did not respond within 10 seconds`);
     expect(clock.pendingTimers).toBe(0);
     server.closeAllConnections();
     server.close();

@@ -19,11 +19,11 @@ it.each([
   [
     'CloudSigma',
     '-from-cloudsigma-metadata',
-    /over a serial port.*; give the user-data with -from-/,
+    /on a serial port.*; pass the user-data with -from-/,
   ],
-  ['Laptop', '-from-cloudsigma-metadata', /this machine is no server of CloudSigma/],
-  ['Laptop', '-from-vmware-guestinfo', /no guest of VMware; give .* -from-vmware-ovf-env=FILE/],
-  ['VMware7,1', '-from-vmware-guestinfo', /needs vmware-rpctool of open-vm-tools; give /],
+  ['Laptop', '-from-cloudsigma-metadata', /this machine is not a CloudSigma server/],
+  ['Laptop', '-from-vmware-guestinfo', /not a VMware guest; pass .* -from-vmware-ovf-env=FILE/],
+  ['VMware7,1', '-from-vmware-guestinfo', /needs vmware-rpctool from open-vm-tools; pass /],
 ])('on a %s, %s is refused at once', async (product, flag, why) => {
   const { code, stderr } = await applyAt(product, flag);
 

@@ -24,7 +24,7 @@ it.each([
   ['<a x=1/>', 1],
   ['\n<a <b/>', 2],
 ])('%j is refused with its line', (text, line) => {
-  expect(() => parseXml(text)).toThrow(`line ${line}: this is no well-formed XML`);
+  expect(() => parseXml(text)).toThrow(`line ${line}: the XML is not well-formed`);
 });
 
 const firstSeed = Number(process.env['CORRAL_SEED'] ?? randomPrng().below(2 ** 31));
@@ -41,7 +41,7 @@ it('reads or refuses whatever it gets', () => {
     try {
       expect(parseXml(text).name, why).not.toBe('');
     } catch (error) {
-      expect((error as Error).message, why).toMatch(/^line \d+: this is no well-formed XML$/);
+      expect((error as Error).message, why).toMatch(/^line \d+: the XML is not well-formed$/);
     }
   }
 });

@@ -10,7 +10,7 @@ export function hostGw({ publicIp, address, iface, mtu }: Reach): Backend {
     throw new FlannelError(
       'E_BACKEND',
       `your PublicIP differs from interface IP, meaning that probably you're on a NAT, which is not supported by host-gw backend ` +
-        `(${publicIp}, and ${address} on ${iface}). Leave out --public-ip, or write "Backend":{"Type":"vxlan"}`,
+        `(${publicIp}, and ${address} on ${iface}). Remove --public-ip, or use "Backend":{"Type":"vxlan"}`,
     );
   }
   return {

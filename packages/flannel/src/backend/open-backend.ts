@@ -9,7 +9,7 @@ import type { Run } from './run.js';
 import { vxlan } from './vxlan.js';
 import { noWiring } from './wiring.js';
 
-const known = '"host-gw", "vxlan" and "alloc", which moves no packets';
+const known = '"host-gw", "vxlan" and "alloc", which does not forward packets';
 
 /** Throws FlannelError with the reason and the cure. */
 export async function openBackend(config: NetworkConfig, reach: Reach, run: Run): Promise<Backend> {
@@ -24,7 +24,7 @@ export async function openBackend(config: NetworkConfig, reach: Reach, run: Run)
     default:
       throw new FlannelError(
         'E_BACKEND',
-        `unknown backend type: ${config.backendType}. This flanneld has ${known}. ` +
+        `unknown backend type: ${config.backendType}. This flanneld supports ${known}. ` +
           'Write "Backend":{"Type":"vxlan"}',
       );
   }
@@ -42,7 +42,7 @@ function refuseDevice(error: unknown): never {
   if (!/Unknown device type|not supported/.test(message)) throw error;
   throw new FlannelError(
     'E_BACKEND',
-    `this kernel has no vxlan (${message}). Run modprobe vxlan on the machine, outside of containers, ` +
+    `this kernel does not support vxlan (${message}). Run modprobe vxlan on the host, outside any container, ` +
       'or write "Backend":{"Type":"host-gw"}',
     { cause: error },
   );

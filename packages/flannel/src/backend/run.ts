@@ -41,7 +41,7 @@ export function isMissingProgram(error: unknown): boolean {
 
 /** For a node that is plain processes. */
 export const refuseRun: Run = () => {
-  const why = 'this node shares the network of its machine, whose routes stay as they are';
+  const why = 'this node shares the network of the host, so flanneld does not change its routes';
   const cure = 'Write "Backend":{"Type":"alloc"}, or run the nodes as containers';
   return Promise.reject(new FlannelError('E_BACKEND', `${why}. ${cure}`));
 };

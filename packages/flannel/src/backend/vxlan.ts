@@ -97,7 +97,7 @@ function switchOf(
   if (typeof value === 'boolean') return value;
   throw new FlannelError(
     'E_NETWORK_CONFIG',
-    `the ${name} of Backend is ${JSON.stringify(value)}, and neither true nor false`,
+    `Backend.${name} is ${JSON.stringify(value)}, but must be true or false`,
   );
 }
 
@@ -112,6 +112,6 @@ function numberOf(
     return value;
   throw new FlannelError(
     'E_NETWORK_CONFIG',
-    `the ${name} of Backend is ${JSON.stringify(value)}, and no number from 0 to ${max}`,
+    `Backend.${name} is ${JSON.stringify(value)}, but must be a number from 0 to ${max}`,
   );
 }

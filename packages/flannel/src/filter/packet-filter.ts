@@ -27,7 +27,7 @@ export class PacketFilter {
       logger,
       periodMs,
       gatherMs: 50,
-      failure: 'cannot set the rules of iptables for containers',
+      failure: 'cannot set the iptables rules for containers',
       round: () => filterPackets(this.#run, this.#needs),
     });
   }
@@ -62,7 +62,7 @@ export async function checkMasquerading(run: Run): Promise<void> {
     if (!isMissingProgram(error)) throw error;
     throw new FlannelError(
       'E_NO_PROGRAM',
-      'failed to set up IP Masquerade. iptables was not found. Install it, or leave out --ip-masq',
+      'failed to set up IP Masquerade. iptables was not found. Install it, or remove --ip-masq',
       { cause: error },
     );
   }

@@ -147,9 +147,9 @@ function forwardPackets(logger: Logger): void {
   try {
     if (readFileSync(setting, 'utf8').trim() !== '0') return;
     writeFileSync(setting, '1');
-    logger.info('lets this machine forward packets', { setting });
+    logger.info('enabled IP forwarding', { setting });
   } catch (error) {
     const fields = { error: errorMessage(error), cure: 'sysctl net.ipv4.ip_forward=1' };
-    logger.warn('cannot let this machine forward packets of containers', fields);
+    logger.warn('cannot enable IP forwarding for container traffic', fields);
   }
 }

@@ -72,7 +72,7 @@ function patternOf(text: string): RegExp {
   try {
     return new RegExp(text);
   } catch (error) {
-    throw refused(`--iface-regex is no pattern: ${errorMessage(error)}`);
+    throw refused(`--iface-regex is not a valid regular expression: ${errorMessage(error)}`);
   }
 }
 

@@ -8,13 +8,13 @@ import type { Logger } from '@corral/kit';
 export function runOnChange(command: string, subnetFileText: string, logger: Logger): void {
   const values = subnetFileText.split('\n').filter((line) => line !== '');
   const child = spawn('env', [...values, 'sh', '-c', command], { stdio: ['ignore', 2, 2] });
-  logger.info('runs the command for a changed subnet', { command });
+  logger.info('running the --on-change command', { command });
   exitCodeOf(child, 'env').then(
     (code) => {
-      if (code !== 0) logger.warn('the command for a changed subnet has failed', { command, code });
+      if (code !== 0) logger.warn('the --on-change command failed', { command, code });
     },
     (error: unknown) => {
-      logger.warn('the command for a changed subnet has failed', {
+      logger.warn('the --on-change command failed', {
         command,
         error: errorMessage(error),
       });

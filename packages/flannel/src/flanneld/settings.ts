@@ -21,26 +21,27 @@ const flags = {
   'etcd-password': ['', 'password for BasicAuth to etcd'],
   iface: [
     '',
-    'interface to use (IP or name) for communication with other nodes; the first one of several',
+    'interface to use (IP or name) for communication with other nodes; if repeated, the first one found is used',
   ],
-  'iface-regex': ['', 'pattern of its name or IP, where --iface names none that is there'],
-  'public-ip': ['', 'IP of this node that others reach (default that of the interface)'],
-  'subnet-file': ['/run/flannel/subnet.env', 'where the subnet and its MTU are written'],
+  'iface-regex': ['', 'regular expression for the interface name or IP, used if no --iface is found'],
+  'public-ip': ['', 'IP at which other nodes reach this node (default: the IP of the interface)'],
+  'subnet-file': ['/run/flannel/subnet.env', 'file to which the subnet and its MTU are written'],
   'ip-masq': [false, 'setup IP masquerade rule for traffic destined outside of the network'],
   'iptables-forward-rules': [
     true,
-    'let packets of containers pass, also where Docker drops others',
+    'add iptables rules that accept container traffic even if Docker drops forwarded packets',
   ],
-  'iptables-resync': ['30', 'seconds between two looks at the rules of iptables'],
-  'config-patience': [
+  'iptables-resync': ['30', 'interval in seconds for checking and restoring the iptables rules'],
+  'config-timeout': [
     '',
-    'seconds after which systemd may go on although there is no network configuration to use',
+    'seconds after which to report readiness to systemd even without a usable network configuration',
   ],
-  'on-change': ['', 'command for the shell, to run when the subnet file says something new'],
-  'clean-exit': [false, 'remove routes, devices and rules of iptables at exit'],
-  logtostderr: [true, 'as always'],
-  alsologtostderr: [true, 'as always'],
-  v: ['0', 'log level; above 0 debug messages are logged, too'],
+  'config-patience': ['', 'alias of -config-timeout'],
+  'on-change': ['', 'shell command to run when the subnet file changes'],
+  'clean-exit': [false, 'remove routes, devices and iptables rules on exit'],
+  logtostderr: [true, 'ignored: logs always go to stderr'],
+  alsologtostderr: [true, 'ignored: logs always go to stderr'],
+  v: ['0', 'log level; values above 0 enable debug messages'],
   version: [false, 'print version and exit'],
   help: [false, 'print this message'],
 } as const satisfies Readonly<Record<string, readonly [string | boolean, string]>>;
@@ -50,15 +51,15 @@ type Switch = { [Each in Name]: (typeof flags)[Each][0] extends boolean ? Each :
 
 /** Flags of flannel that this one does not have, by the reason. */
 const refusals = {
-  'a node is in one network': ['networks', 'subnet-dir', 'watch-networks'],
-  'each flanneld asks the store itself': [
+  'a node can be in only one network': ['networks', 'subnet-dir', 'watch-networks'],
+  'each flanneld connects to etcd directly': [
     'listen',
     'remote',
     'remote-keyfile',
     'remote-certfile',
     'remote-cafile',
   ],
-  'leases and configuration are in etcd': [
+  'leases and configuration are stored in etcd': [
     'kube-subnet-mgr',
     'kube-api-url',
     'kube-annotation-prefix',
@@ -66,11 +67,11 @@ const refusals = {
     'net-config-path',
     'set-node-network-unavailable',
   ],
-  'a lease is renewed when half of its day is over': ['subnet-lease-renew-margin'],
-  'systemd and the log tell how flanneld is': ['healthz-ip', 'healthz-port'],
-  'networks have IPv4 alone': ['public-ipv6'],
-  '--iface and --iface-regex name the interface': ['iface-can-reach'],
-  'the log is one, on standard error': [
+  'a lease is always renewed after 12 of its 24 hours': ['subnet-lease-renew-margin'],
+  'flanneld reports its health to systemd and in its log': ['healthz-ip', 'healthz-port'],
+  'networks are IPv4 only': ['public-ipv6'],
+  '--iface and --iface-regex select the interface': ['iface-can-reach'],
+  'there is a single log, on stderr': [
     'log_dir',
     'stderrthreshold',
     'log_backtrace_at',
@@ -85,7 +86,7 @@ const missing: ReadonlyMap<string, string> = new Map(
 const missingSwitches = ['watch-networks', 'kube-subnet-mgr', 'set-node-network-unavailable'];
 
 export type FlanneldSettings = Readonly<
-  Record<Exclude<Name, Switch | 'v' | 'iptables-resync' | 'config-patience'>, string>
+  Record<Exclude<Name, Switch | 'v' | 'iptables-resync' | 'config-timeout' | 'config-patience'>, string>
 > & {
   readonly ipMasq: boolean;
   readonly forwardRules: boolean;
@@ -127,10 +128,15 @@ export function readSettings(words: readonly string[], environment: Environment)
   const given = (name: string): string | undefined =>
     values.get(name) ?? (environment[variableOf(name)] || undefined);
   const text = (name: Name): string => given(name) ?? String(flags[name][0]);
+  // A flag overrides a variable, whichever of the two names each uses.
+  const timeoutNames = ['config-timeout', 'config-patience'] as const;
+  const timeoutName =
+    timeoutNames.find((name) => values.has(name)) ?? timeoutNames.find((name) => text(name) !== '');
+  const timeout = timeoutName !== undefined && text(timeoutName) !== '' ? timeoutName : undefined;
   const isOn = (name: Name): boolean => {
     const value = parseGoBoolean(text(name));
     if (value !== undefined) return value;
-    throw refused(`${name} is ${JSON.stringify(text(name))}, and neither true nor false`);
+    throw refused(`${name} is ${JSON.stringify(text(name))}, but must be true or false`);
   };
   if (rest.length > 0 || isOn('help')) return { kind: 'exit', code: 0, stderr: usage() };
   if (isOn('version')) return { kind: 'exit', code: 0, stderr: `${flannelVersion}\n` };
@@ -140,7 +146,7 @@ export function readSettings(words: readonly string[], environment: Environment)
   for (const [name, why] of missing) {
     const value = given(name);
     if (value !== undefined && parseGoBoolean(value) !== false) {
-      throw refused(`--${name} is not supported: ${why}. Leave it out`);
+      throw refused(`--${name} is not supported: ${why}. Remove the flag`);
     }
   }
   return {
@@ -161,10 +167,7 @@ export function readSettings(words: readonly string[], environment: Environment)
       ipMasq: isOn('ip-masq'),
       forwardRules: isOn('iptables-forward-rules'),
       filterPeriodMs: secondsOf('iptables-resync', text('iptables-resync')) * 1_000,
-      patienceSeconds:
-        text('config-patience') === ''
-          ? undefined
-          : secondsOf('config-patience', text('config-patience')),
+      patienceSeconds: timeout === undefined ? undefined : secondsOf(timeout, text(timeout)),
       cleansExit: isOn('clean-exit'),
       isVerbose: Number(text('v')) > 0,
       unheeded: unheededIn(environment, values),
@@ -183,12 +186,12 @@ function unheededIn(
     const variable = variableOf(name);
     const other = environment[variable];
     const isOther = other !== undefined && other !== '' && other !== value;
-    return isOther ? [`${variable}=${other} does not count: --${name}=${value} was given`] : [];
+    return isOther ? [`${variable}=${other} is ignored, because --${name}=${value} was given`] : [];
   });
   const images = Object.keys(environment).filter((name) => ofImage.test(name));
   return [
     ...overridden,
-    ...images.map((name) => `${name} does not count: this flanneld is no image`),
+    ...images.map((name) => `${name} is ignored: this flanneld does not run from a container image`),
   ];
 }
 
@@ -199,7 +202,7 @@ function variableOf(name: string): string {
 function secondsOf(name: Name, text: string): number {
   const seconds = Number(text);
   if (Number.isInteger(seconds) && seconds > 0 && seconds <= 86_400) return seconds;
-  throw refused(`${name} is ${JSON.stringify(text)}, and no number of seconds from 1 to 86400`);
+  throw refused(`${name} is ${JSON.stringify(text)}, but must be a number of seconds from 1 to 86400`);
 }
 
 function usage(): string {

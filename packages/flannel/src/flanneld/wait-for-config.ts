@@ -33,13 +33,13 @@ export async function waitForConfig(options: {
       return { config, backend: await open(config) };
     } catch (error) {
       // A store that fails may word that in many ways.
-      const state = error instanceof FlannelError ? error.message : 'the store fails';
+      const state = error instanceof FlannelError ? error.message : 'etcd request failed';
       if (state !== told) {
-        logger.warn('waits for the configuration of the network', {
+        logger.warn('waiting for the network configuration', {
           key,
           problem: errorMessage(error),
         });
-        onWait?.(`waits for the configuration of the network: ${errorMessage(error)}`);
+        onWait?.(`waiting for the network configuration: ${errorMessage(error)}`);
       }
       told = state;
       // A store that fails may be on its way up.
@@ -55,5 +55,5 @@ export async function waitForConfig(options: {
 /** Throws FlannelError E_NETWORK_CONFIG. */
 function parse(text: string | undefined): NetworkConfig {
   if (text !== undefined) return parseNetworkConfig(text);
-  throw new FlannelError('E_NETWORK_CONFIG', `there is none. Write one, such as ${example}`);
+  throw new FlannelError('E_NETWORK_CONFIG', `none is set. Set one, such as ${example}`);
 }

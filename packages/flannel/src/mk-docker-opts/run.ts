@@ -64,7 +64,7 @@ function readSubnetFile(path: string): string {
       throw new FlannelError('E_SUBNET_FILE', `${path}: ${error.message}`, { cause: error });
     }
     if (systemErrorCode(error) !== 'ENOENT') throw error;
-    const message = `there is no ${path}. flanneld writes it when this machine has a subnet`;
+    const message = `${path} does not exist. flanneld writes it once this machine has a subnet`;
     throw new FlannelError('E_SUBNET_FILE', message, { cause: error });
   }
 }

@@ -72,7 +72,7 @@ describe('host-gw', () => {
         code: 'E_BACKEND',
         message:
           "your PublicIP differs from interface IP, meaning that probably you're on a NAT, which is not supported by host-gw backend " +
-          '(192.0.2.1, and 10.0.0.1 on eth0). Leave out --public-ip, or write "Backend":{"Type":"vxlan"}',
+          '(192.0.2.1, and 10.0.0.1 on eth0). Remove --public-ip, or use "Backend":{"Type":"vxlan"}',
       }),
     );
   });
@@ -180,9 +180,9 @@ describe('vxlan', () => {
   });
 
   it.each([
-    [{ vni: '1' }, 'the VNI of Backend is "1", and no number from 0 to 16777215'],
-    [{ directrouting: 'yes' }, 'the DirectRouting of Backend is "yes", and neither true nor false'],
-    [{ port: 65_536 }, 'the Port of Backend is 65536, and no number from 0 to 65535'],
+    [{ vni: '1' }, 'Backend.VNI is "1", but must be a number from 0 to 16777215'],
+    [{ directrouting: 'yes' }, 'Backend.DirectRouting is "yes", but must be true or false'],
+    [{ port: 65_536 }, 'Backend.Port is 65536, but must be a number from 0 to 65535'],
   ])('refuses %j', (options, message) => {
     expect(() => vxlan({ backendOptions: new Map(Object.entries(options)) }, reach)).toThrow(
       expect.objectContaining({ code: 'E_NETWORK_CONFIG', message }),

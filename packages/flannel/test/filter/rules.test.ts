@@ -94,6 +94,6 @@ it('a machine without iptables cannot masquerade, and drops no packets', async (
   await filterPackets(run, { ...needs, masquerades: false });
   await expect(filterPackets(run, needs)).rejects.toBe(missing);
   await expect(checkMasquerading(run)).rejects.toThrow(
-    'failed to set up IP Masquerade. iptables was not found. Install it, or leave out --ip-masq',
+    'failed to set up IP Masquerade. iptables was not found. Install it, or remove --ip-masq',
   );
 });

@@ -61,16 +61,16 @@ it('flanneld waits for a configuration, tells each state once, and is ready with
     `--on-change=echo $FLANNEL_SUBNET >${changed}`,
   );
   child.stderr.setEncoding('utf8').on('data', (part: string) => (log += part));
-  await vi.waitFor(() => expect(log).toContain('there is none. Write one, such as'), timeout);
+  await vi.waitFor(() => expect(log).toContain('none is set. Set one, such as'), timeout);
   await client().keys.set(config, '{Network}');
-  await vi.waitFor(() => expect(log).toContain('it is no JSON'), timeout);
+  await vi.waitFor(() => expect(log).toContain('it is not valid JSON'), timeout);
   await client().keys.set(config, '{"Network":"10.1.0.0/24","Backend":{"Type":"udp"}}');
   await vi.waitFor(() => expect(log).toContain('unknown backend type: udp'), timeout);
 
   await client().keys.set(config, '{"Network":"10.1.0.0/24","Backend":{"Type":"alloc"}}');
   await vi.waitFor(() => {
     expect(readFileSync(join(folder, 'notified'), 'utf8')).toMatch(
-      /^--status=waits for the configuration of the network: there is none\. [^]*\n--ready --status=\n$/,
+      /^--status=waiting for the network configuration: none is set\. [^]*\n--ready --status=\n$/,
     );
     expect(readFileSync(changed, 'utf8')).toBe('10.1.0.129/25\n');
   }, timeout);
@@ -97,9 +97,9 @@ it('flanneld waits for a configuration, tells each state once, and is ready with
   const lease = await client().keys.get('/coreos.com/network/subnets/10.1.0.128-25');
   expect(lease.node.value).toMatch(/^\{"PublicIP":"10\.0\.0\.1"/);
   expect(log.match(/"msg":"[^"]*"/g)).toEqual([
-    ...Array<string>(3).fill('"msg":"waits for the configuration of the network"'),
-    '"msg":"runs the command for a changed subnet"',
-    '"msg":"has a subnet"',
+    ...Array<string>(3).fill('"msg":"waiting for the network configuration"'),
+    '"msg":"running the --on-change command"',
+    '"msg":"acquired a subnet"',
     '"msg":"Exiting..."',
   ]);
 });
@@ -116,7 +116,7 @@ it('flanneld lets others go on without a configuration, and tells them of the fi
     `--on-change=echo $FLANNEL_SUBNET >${changed}`,
   );
   await vi.waitFor(() => expect(notes()).toMatch(/^--ready$/m), timeout);
-  expect(notes()).toMatch(/^--status=waits for the configuration/m);
+  expect(notes()).toMatch(/^--status=waiting for the network configuration/m);
 
   await client().keys.set('/late/config', '{"Network":"10.1.0.0/24","Backend":{"Type":"alloc"}}');
 
@@ -139,7 +139,7 @@ it('programs end with 1 and the reason when they cannot work', async () => {
   expect(await Promise.all(texts)).toEqual([
     'Failed to create NetworkManager: error looking up interface nope: route ip+net: no such network interface\n',
     expect.stringMatching(
-      /^mk-docker-opts: there is no .*none\. flanneld writes it when this machine has a subnet\n$/,
+      /^mk-docker-opts: .*none\ does not exist. flanneld writes it once this machine acquired a subnet\n$/,
     ),
   ]);
 });

@@ -22,6 +22,17 @@ describe('the settings of flanneld', () => {
     });
   });
 
+  it.each([
+    [['--config-timeout=5'], {}],
+    [['--config-patience=5'], {}],
+    [[], { FLANNELD_CONFIG_PATIENCE: '5' }],
+    [['--config-timeout=5'], { FLANNELD_CONFIG_PATIENCE: '3' }],
+    [['--config-patience=5'], { FLANNELD_CONFIG_TIMEOUT: '3' }],
+    [[], { FLANNELD_CONFIG_TIMEOUT: '5', FLANNELD_CONFIG_PATIENCE: '3' }],
+  ])('accept both names of the configuration timeout: %j %j', (words, environment) => {
+    expect(readSettings(words, environment)).toMatchObject({ settings: { patienceSeconds: 5 } });
+  });
+
   it('name the variables that have no effect', () => {
     const environment = {
       FLANNELD_IP_MASQ: 'false',
@@ -35,8 +46,8 @@ describe('the settings of flanneld', () => {
     expect(reading).toMatchObject({
       settings: {
         unheeded: [
-          'FLANNELD_IP_MASQ=false does not count: --ip-masq=true was given',
-          'FLANNEL_IMAGE_TAG does not count: this flanneld is no image',
+          'FLANNELD_IP_MASQ=false is ignored, because --ip-masq=true was given',
+          'FLANNEL_IMAGE_TAG is ignored: this flanneld does not run from a container image',
         ],
       },
     });
@@ -58,12 +69,12 @@ describe('the settings of flanneld', () => {
 
   it.each([
     [['-listen=:1', '-remote=a:1'], '--listen and --remote are mutually exclusive'],
-    [['-networks=a,b'], '--networks is not supported: a node is in one network. Leave it out'],
-    [['-ip-masq=yes'], 'ip-masq is "yes", and neither true nor false'],
-    [['-iptables-resync=0'], 'iptables-resync is "0", and no number of seconds from 1 to 86400'],
+    [['-networks=a,b'], '--networks is not supported: a node can be in only one network. Remove the flag'],
+    [['-ip-masq=yes'], 'ip-masq is "yes", but must be true or false'],
+    [['-iptables-resync=0'], 'iptables-resync is "0", but must be a number of seconds from 1 to 86400'],
     [
       ['-kube-subnet-mgr'],
-      '--kube-subnet-mgr is not supported: leases and configuration are in etcd. Leave it out',
+      '--kube-subnet-mgr is not supported: leases and configuration are stored in etcd. Remove the flag',
     ],
   ])('are refused with the reason: %j', (words, message) => {
     expect(() => readSettings(words, { FLANNELD_WATCH_NETWORKS: 'false' })).toThrow(
@@ -119,7 +130,7 @@ describe('a node is reached', () => {
       '^eth',
       'Could not match pattern ^eth to any of the available network interfaces (none0, own0)',
     ],
-    ['(', '--iface-regex is no pattern: '],
+    ['(', '--iface-regex is not a valid regular expression: '],
   ])('not with --iface-regex=%s', (ifaceRegex, why) => {
     expect(() => findReach({ iface: '', ifaceRegex, publicIp: '' }, machine)).toThrow(why);
   });

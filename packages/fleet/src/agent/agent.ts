@@ -70,7 +70,7 @@ export class Agent {
       gatherMs: 0,
       round: () => this.#round(),
       logger,
-      failure: 'cannot bring the units of this machine up to date',
+      failure: 'cannot reconcile the units of this machine',
     });
     this.#forgetView = view.onRead(() => this.#rounds.wake());
   }

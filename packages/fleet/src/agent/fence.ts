@@ -47,7 +47,7 @@ export class Fence {
       gatherMs: 0,
       round: () => this.#round(),
       logger,
-      failure: 'cannot learn the members of the store',
+      failure: 'cannot list the etcd members',
     });
   }
 
@@ -85,7 +85,7 @@ export class Fence {
     this.#outage = noteAnswers(before, await members.ask(), askedMs);
     if (this.#outage === undefined) return;
     const { sinceMs, seenMs } = this.#outage;
-    if (before === undefined) logger.warn('the store has no majority, and units go on');
+    if (before === undefined) logger.warn('etcd has no quorum; units keep running');
     if (isLong(seenMs - sinceMs, ttlMs)) this.#postpone(seenMs);
   }
 

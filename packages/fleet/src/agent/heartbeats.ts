@@ -40,7 +40,7 @@ export class Heartbeats {
       gatherMs: 0,
       round: () => this.#beat(),
       logger,
-      failure: 'cannot tell the registry that this machine is here',
+      failure: 'cannot send the heartbeat of this machine to the registry',
     });
   }
 
@@ -70,14 +70,14 @@ export class Heartbeats {
     if (this.aliveSinceMs !== undefined) {
       await presence.renew(machine());
     } else if (!(await presence.announce(machine()))) {
-      throw new Error(`another machine has the id of this one, ${machine().id}`);
+      throw new Error(`another machine has the same machine ID, ${machine().id}`);
     }
     const wasAlive = this.aliveSinceMs !== undefined;
     this.#lastBeatMs = beginMs;
     onBeat(beginMs);
     if (wasAlive) return;
     this.#aliveSinceMs = beginMs;
-    logger.info('this machine is in the registry', { machineId: machine().id });
+    logger.info('registered this machine', { machineId: machine().id });
     onAlive();
   }
 }

@@ -18,7 +18,7 @@ export type LoadedUnitsOptions = {
 
 /** Where every manager keeps the units that agents load. */
 const folder = '/run/fleet/units/';
-const lacksUnit = 'a unit that it needs is not here, or did not start';
+const lacksUnit = 'a required unit is not on this machine, or did not start';
 
 export class LoadedUnits {
   readonly #options: LoadedUnitsOptions;
@@ -105,7 +105,7 @@ export class LoadedUnits {
     );
     const names = active.map(({ name }) => name);
     if (names.length === 0) return;
-    logger.warn('stops units that other machines may start, since the registry is out of reach', {
+    logger.warn('the registry is unreachable; stopping units that other machines may start', {
       units: names,
     });
     await Promise.all(names.map((name) => this.stop(name)));
@@ -153,7 +153,7 @@ export class LoadedUnits {
   #fail(name: string, change: Partial<KnownUnit>, error: unknown): void {
     const problem = errorMessage(error);
     if (this.#byName.get(name)?.problem !== problem) {
-      this.#options.logger.warn('cannot do what is to be done with a unit', {
+      this.#options.logger.warn('cannot bring a unit to its target state', {
         unit: name,
         problem,
       });

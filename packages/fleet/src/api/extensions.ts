@@ -81,7 +81,7 @@ export function reportResources(reports: UnitReports, snapshots: Snapshots): rea
     return refusal(
       409,
       job.requirements.isGlobal
-        ? 'a global unit runs on many machines: name one with machineID='
+        ? 'a global unit runs on many machines: specify one with machineID='
         : 'unit is not placed on any machine',
     );
   };
@@ -100,7 +100,7 @@ export function reportResources(reports: UnitReports, snapshots: Snapshots): rea
           const { query, signal } = request;
           const lines = query.get('lines') ?? '10';
           if (!/^\d{1,9}$/.test(lines)) {
-            return Promise.resolve(refusal(400, `lines is no number: ${JSON.stringify(lines)}`));
+            return Promise.resolve(refusal(400, `lines is not a number: ${JSON.stringify(lines)}`));
           }
           const options = { lines: Number(lines), follow: query.get('follow') === 'true', signal };
           return at(request, (place) => reports.log(place, options));

@@ -46,7 +46,7 @@ type Change = {
 function readChanges(body: string): readonly Change[] | string {
   const read = readBody(body);
   if (typeof read === 'string') return `unable to decode body: ${read}`;
-  if (!Array.isArray(read.value)) return 'unable to decode body: it is no list of operations';
+  if (!Array.isArray(read.value)) return 'unable to decode body: it is not a list of operations';
   const changes: Change[] = [];
   for (const operation of read.value) {
     const change = readChange(operation);

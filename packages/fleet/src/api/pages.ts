@@ -29,7 +29,7 @@ function readPage([token, ...more]: readonly string[], limit: number): number | 
   if (token === undefined) return 1;
   if (more.length > 0) return 'too many values for page token';
   if (!/^[\w-]{6}==$/.test(token)) {
-    return `page token ${JSON.stringify(token)} is none of this API: it needs 4 bytes in base64`;
+    return `page token ${JSON.stringify(token)} is not valid: it must be 4 bytes in base64`;
   }
   const bytes = Buffer.from(token, 'base64url');
   if (bytes.readUInt16LE(0) !== limit) return `token limit must be ${limit}`;

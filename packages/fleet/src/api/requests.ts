@@ -125,14 +125,14 @@ export class ApiRequests {
 }
 
 function reason(error: unknown): string {
-  const elsewhere = 'Is fleetd running there? Name another place with --endpoint';
+  const elsewhere = 'Is fleetd running there? Specify another address with --endpoint';
   switch (systemErrorCode(error)) {
     case 'ENOENT':
-      return `there is no such socket. ${elsewhere}`;
+      return `the socket does not exist. ${elsewhere}`;
     case 'ECONNREFUSED':
-      return `nobody listens there. ${elsewhere}`;
+      return `connection refused. ${elsewhere}`;
     case 'EACCES':
-      return 'its socket is closed to this user. Use sudo';
+      return 'permission denied on its socket. Use sudo';
     default:
       return errorMessage(error);
   }

@@ -107,7 +107,7 @@ function createApp({
       return send(reply, refusal(error.statusCode, error.message));
     }
     const { method, url } = request;
-    logger.warn('could not answer a request', { method, url, error: errorMessage(error) });
+    logger.warn('could not handle a request', { method, url, error: errorMessage(error) });
     if (!isUnavailable(error)) return send(reply, refusal(500));
     const why = errorMessage(error);
     return send(reply, refusal(503, `fleet server unable to communicate with etcd: ${why}`));

@@ -105,7 +105,7 @@ function readWish({ unit, body, contentTypes }: ApiRequest): Wish | Answer {
   const read = readBody(body);
   if (typeof read === 'string') return undecodable(read);
   const json = object(read.value);
-  if (json === undefined) return undecodable('it is no object');
+  if (json === undefined) return undecodable('it is not an object');
   const { name = '', desiredState = '' } = json;
   if (name !== '' && name !== unit) {
     const [inUrl, inBody] = [JSON.stringify(unit), JSON.stringify(name)];
@@ -115,14 +115,14 @@ function readWish({ unit, body, contentTypes }: ApiRequest): Wish | Answer {
   if (problem !== undefined) return refusal(400, problem);
   const options = readOptions(json['options']);
   if (options === undefined) {
-    return undecodable('options are a list of objects with section, name and value');
+    return undecodable('options must be a list of objects with section, name and value');
   }
   const targetState = readState(desiredState);
   if (targetState === undefined && desiredState !== '') {
     const known = targetStates.join(', ');
     return refusal(
       400,
-      `invalid desiredState ${JSON.stringify(desiredState)}: it is one of ${known}`,
+      `invalid desiredState ${JSON.stringify(desiredState)}: must be one of ${known}`,
     );
   }
   return { options, targetState };

@@ -39,7 +39,7 @@ export class Candidate {
     const unfit = misfit(job.requirements, this.machine);
     if (unfit !== undefined) return unfit;
     const excluded = this.#relations.contradiction(job.name);
-    if (excluded !== undefined) return `it needs ${excluded}, and conflicts with it`;
+    if (excluded !== undefined) return `it needs ${excluded}, but also conflicts with it`;
     const conflict = this.placed.conflict(job) ?? this.globals.conflict(job);
     if (conflict !== undefined) return `it conflicts with ${conflict}`;
     // A global unit has no other machine to go to.
@@ -51,14 +51,14 @@ export class Candidate {
 /** What the machine lacks; undefined when it is fit for the unit. */
 function misfit({ machineId, metadata }: Requirements, machine: Machine): string | undefined {
   if (machineId !== undefined && ![machine.id, machine.id.slice(0, 8)].includes(machineId)) {
-    return `MachineID= asks for ${machineId}`;
+    return `MachineID= requires ${machineId}`;
   }
   for (const [key, wanted] of metadata) {
     const value = machine.metadata.get(key);
     if (value !== undefined && wanted.has(value)) continue;
     const has = value === undefined ? `no ${key}` : `${key}=${value}`;
     const asked = [...wanted].map((one) => `${key}=${one}`).join(' or ');
-    return `MachineMetadata= asks for ${asked}, and the machine has ${has}`;
+    return `MachineMetadata= requires ${asked}, but the machine has ${has}`;
   }
   return undefined;
 }

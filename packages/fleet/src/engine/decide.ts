@@ -36,7 +36,7 @@ export function decide(cluster: Assignments, options: DecisionOptions): Decision
   const removals = jobs.flatMap(({ name, target }): readonly Task[] => {
     if (target === undefined || targets.get(name) === target) return [];
     const isLost = !cluster.machines.has(target);
-    const why = left.get(name) ?? (isLost ? 'its machine is gone' : 'it is not to run');
+    const why = left.get(name) ?? (isLost ? 'its machine is gone' : 'its target state is inactive');
     return [{ kind: 'remove', unit: name, machineId: target, why }];
   });
   const arrivals = jobs.flatMap(({ name, target }): readonly Task[] => {

@@ -52,7 +52,7 @@ export class Engine {
       gatherMs: 0,
       round: () => this.#round(),
       logger,
-      failure: 'the engine cannot do its work',
+      failure: 'the engine cannot schedule units',
     });
     this.#forgetView = view.onRead(() => {
       if (leadership.isLeading) this.#rounds.wake();
@@ -78,7 +78,7 @@ export class Engine {
     if (leadership.isLeading !== this.#wasLeading) {
       this.#wasLeading = leadership.isLeading;
       this.metrics.leads(this.#wasLeading ? clock.wallTime() : undefined);
-      logger.info(this.#wasLeading ? 'this engine leads' : 'this engine does not lead any more');
+      logger.info(this.#wasLeading ? 'this engine is the leader' : 'this engine is no longer the leader');
     }
     const cluster = view.latest;
     if (cluster === undefined) return;
@@ -121,7 +121,7 @@ export class Engine {
       if (await placements.place(unit, machineId))
         logger.info('placed a unit', { unit, machineId });
     } else if (await placements.remove(unit, machineId)) {
-      logger.info('took a unit from its machine', { unit, machineId, why: task.why });
+      logger.info('removed a unit from its machine', { unit, machineId, why: task.why });
     }
   }
 

@@ -37,22 +37,22 @@ export function whyUnplaced(job: Job, cluster: Cluster, placement: Placement): s
   const reasons = new Map<string, string[]>();
   for (const candidate of placement.candidates) {
     const reason =
-      obstacle(job, candidate, { cluster, placement }) ?? 'a unit that it needs cannot come';
+      obstacle(job, candidate, { cluster, placement }) ?? 'a unit that it needs cannot be placed there';
     const ids = reasons.get(reason) ?? [];
     reasons.set(reason, ids);
     ids.push(shortId(candidate.machine.id));
   }
-  if (reasons.size === 0) return 'there is no machine';
+  if (reasons.size === 0) return 'there are no machines';
   const parts = [...reasons].map(([reason, ids]) => `${ids.join(', ')}: ${reason}`);
-  return `no machine can take it. ${parts.join('; ')}`;
+  return `no machine can run it. ${parts.join('; ')}`;
 }
 
 function idleReason({ name, targetState }: Job): string | undefined {
   if (isTemplate(name)) {
-    return `it is a template. Start an instance of it, as ${name.replace('@', '@1')}`;
+    return `it is a template. Start an instance of it, such as ${name.replace('@', '@1')}`;
   }
   return targetState === 'inactive'
-    ? 'it is only stored. Nobody has asked to load or start it'
+    ? 'it has been submitted, but not loaded or started'
     : undefined;
 }
 
@@ -71,14 +71,14 @@ function summaryOf(job: Job, { snapshot, placement, machines }: Found): string {
   if (placement.unplaced.has(job.name)) return whyUnplaced(job, snapshot, placement);
   if (target !== undefined && !snapshot.machines.has(target)) {
     return (
-      `it is on ${shortId(target)}, which is gone. It moves once the engine is sure of that: not soon ` +
-      'after the store was away, and not while fewer than half of the machines are there'
+      `it is on ${shortId(target)}, which is gone. It moves once the engine is sure of that: not right ` +
+      'after an etcd outage, and not while fewer than half of the machines are up'
     );
   }
   const next = placement.targets.get(job.name);
   if (target !== undefined && next === target) return `it is on ${shortId(target)}`;
-  const engine = snapshot.lease === undefined ? ' when an engine leads, and none does' : '';
-  return `it goes to ${shortId(next ?? '')}${engine}`;
+  const engine = snapshot.lease === undefined ? ' once an engine is elected leader; there is no leader now' : '';
+  return `it will be placed on ${shortId(next ?? '')}${engine}`;
 }
 
 /** Why the unit cannot be on this machine as things are; undefined when it can. */
@@ -96,13 +96,13 @@ function obstacle(
     other === undefined
       ? 'does not exist'
       : idleReason(other) !== undefined
-        ? 'is not to run'
+        ? 'is inactive'
         : placement.unplaced.has(peer)
           ? 'has no machine either'
           : place === undefined
             ? 'does not run there'
             : `is on ${shortId(place)}`;
-  return `MachineOf= asks for ${peer}, which ${state}`;
+  return `MachineOf= requires ${peer}, which ${state}`;
 }
 
 /** As fleetctl shows it. */

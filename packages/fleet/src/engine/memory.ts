@@ -37,11 +37,11 @@ export function whyInDoubt(
 ): string | undefined {
   const { nowMs, memory, agentTtlMs, movesInMinority } = options;
   if (nowMs - memory.storeSinceMs < agentTtlMs) {
-    return 'the store was away, and machines get time to come back';
+    return 'etcd was unavailable, so machines are given time to reconnect';
   }
   const known = memory.seenMs.size;
   if (movesInMinority || !isMinority(machines.size, known)) return undefined;
-  return `only ${machines.size} of ${known} machines are there`;
+  return `only ${machines.size} of ${known} machines are up`;
 }
 
 function isMinority(present: number, known: number): boolean {

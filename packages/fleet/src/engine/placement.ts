@@ -81,7 +81,7 @@ function evict(candidate: Candidate, globals: readonly Job[]): ReadonlyMap<Job, 
   while (
     check(({ requirements }) => {
       const missing = requirements.peers.find((peer) => !candidate.has(peer));
-      return missing === undefined ? undefined : `MachineOf=${missing} is not there`;
+      return missing === undefined ? undefined : `MachineOf=${missing} is not on that machine`;
     })
   ) {
     // Those that had yielded to what has gone.

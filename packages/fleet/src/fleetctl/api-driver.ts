@@ -143,7 +143,7 @@ export class ApiDriver implements Fleet {
   }
 
   #refused(answer: string): FleetError {
-    return new FleetError('E_FLEET_API', `fleetd at ${this.#requests.name} answered ${answer}`);
+    return new FleetError('E_FLEET_API', `fleetd at ${this.#requests.name} returned ${answer}`);
   }
 }
 

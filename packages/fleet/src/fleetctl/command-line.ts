@@ -98,17 +98,17 @@ function tokensOf(args: readonly string[]): Tokens {
 function readFlag(token: Extract<Tokens[number], { kind: 'option' }>): readonly [string, string] {
   const { name, rawName, value } = token;
   const flag = allFlags.find((one) => one.name === name || one.short === name);
-  if (flag === undefined) throw usage(`there is no flag ${rawName}`);
+  if (flag === undefined) throw usage(`unknown flag ${rawName}`);
   if (flag.value !== undefined && value === undefined) throw usage(`${rawName} needs a value`);
   return [flag.name, checked(rawName, value ?? 'true', flag.value)];
 }
 
 function checked(where: string, text: string, kind: Flag['value']): string {
   const shown = `${where}: ${JSON.stringify(text)}`;
-  if (kind === 'number' && !/^\d+(\.\d+)?$/.test(text)) throw usage(`${shown} is no number`);
+  if (kind === 'number' && !/^\d+(\.\d+)?$/.test(text)) throw usage(`${shown} is not a number`);
   if (kind !== undefined) return text;
   const isOn = parseGoBoolean(text);
-  if (isOn === undefined) throw usage(`${shown} is neither true nor false`);
+  if (isOn === undefined) throw usage(`${shown} must be true or false`);
   return String(isOn);
 }
 
@@ -116,8 +116,8 @@ function checked(where: string, text: string, kind: Flag['value']): string {
 function fullName(word: string): string {
   if (commands[word] !== undefined) return word;
   const [only, ...more] = Object.keys(commands).filter((name) => name.startsWith(word));
-  if (only === undefined) throw usage(`there is no command ${JSON.stringify(word)}`);
-  if (more.length > 0) throw usage(`${word} may be ${[only, ...more].join(' or ')}`);
+  if (only === undefined) throw usage(`unknown command ${JSON.stringify(word)}`);
+  if (more.length > 0) throw usage(`${word} is ambiguous: it could be ${[only, ...more].join(' or ')}`);
   return only;
 }
 

@@ -26,49 +26,49 @@ export const globalFlags: readonly Flag[] = [
     name: 'endpoint',
     value: 'text',
     fallback: defaultEndpoint,
-    usage: 'where fleetd is, or etcd with --driver=etcd',
+    usage: 'address of fleetd, or of etcd with --driver=etcd',
   },
   {
     name: 'driver',
     value: 'text',
-    usage: 'API or etcd; default: etcd where the endpoint has a port of etcd, else API',
+    usage: 'API or etcd; default: etcd if the endpoint uses an etcd port, otherwise API',
   },
   {
     name: 'etcd-key-prefix',
     value: 'text',
     fallback: '/_coreos.com/fleet/',
-    usage: 'where etcd has the data of fleet',
+    usage: 'key prefix of the fleet data in etcd',
   },
-  { name: 'ca-file', value: 'text', usage: 'trust servers with a certificate of these CAs (PEM)' },
-  { name: 'cert-file', value: 'text', usage: 'certificate to show to servers (PEM)' },
-  { name: 'key-file', value: 'text', usage: 'key of the certificate (PEM)' },
+  { name: 'ca-file', value: 'text', usage: 'CA certificates for verifying servers (PEM)' },
+  { name: 'cert-file', value: 'text', usage: 'client certificate (PEM)' },
+  { name: 'key-file', value: 'text', usage: 'private key of the client certificate (PEM)' },
   {
     name: 'request-timeout',
     value: 'number',
     fallback: '3',
-    usage: 'seconds until a request to etcd has failed',
+    usage: 'timeout for etcd requests, in seconds',
   },
   {
     name: 'tunnel',
     value: 'text',
-    usage: 'reach fleetd and machines through this host, with ssh: HOST[:PORT]',
+    usage: 'connect to fleetd and machines through an SSH tunnel to HOST[:PORT]',
   },
-  { name: 'ssh-username', value: 'text', fallback: 'core', usage: 'user on the machines' },
+  { name: 'ssh-username', value: 'text', fallback: 'core', usage: 'SSH user name on the machines' },
   {
     name: 'ssh-timeout',
     value: 'number',
     fallback: '10',
-    usage: 'seconds until a connection of ssh has failed',
+    usage: 'timeout for SSH connections, in seconds',
   },
   {
     name: 'known-hosts-file',
     value: 'text',
-    usage: 'where ssh keeps the keys of hosts; default: as ssh is configured',
+    usage: 'SSH known hosts file; default: from the ssh configuration',
   },
   {
     name: 'strict-host-key-checking',
     fallback: 'true',
-    usage: 'let ssh check the keys of hosts',
+    usage: 'verify SSH host keys',
   },
   { name: 'debug', usage: 'print every request to stderr' },
   { name: 'version', short: 'v', usage: 'print the version' },
@@ -79,34 +79,34 @@ export const globalFlags: readonly Flag[] = [
   { name: 'etcd-keyfile', value: 'text', usage: 'deprecated: use --key-file' },
 ];
 
-const full: Flag = { name: 'full', short: 'l', usage: 'shorten nothing' };
-const noLegend: Flag = { name: 'no-legend', usage: 'leave out the names of the columns' };
+const full: Flag = { name: 'full', short: 'l', usage: 'do not shorten fields' };
+const noLegend: Flag = { name: 'no-legend', usage: 'omit the column headers' };
 const sign: Flag = { name: 'sign', usage: 'deprecated: units cannot be signed' };
 const replace: Flag = { name: 'replace', usage: 'replace units whose files have changed' };
 const sshPort: Flag = {
   name: 'ssh-port',
   value: 'number',
   fallback: '22',
-  usage: 'port of ssh on the machines',
+  usage: 'SSH port on the machines',
 };
 const blocking: readonly Flag[] = [
   {
     name: 'block-attempts',
     value: 'number',
     fallback: '0',
-    usage: 'wait N times 2 seconds at most; 0 is no limit',
+    usage: 'wait at most N times 2 seconds; 0 waits indefinitely',
   },
   { name: 'no-block', usage: 'do not wait' },
 ];
 
 function fields(all: string, fallback: string): Flag {
-  return { name: 'fields', value: 'text', fallback, usage: `columns, of ${all}` };
+  return { name: 'fields', value: 'text', fallback, usage: `columns to print, from: ${all}` };
 }
 
 const startsFiles =
-  'UNIT is a file, or the name of a unit that the cluster knows. An instance like web@1 is made from its\n' +
+  'UNIT is a file, or the name of a unit in the cluster. An instance such as web@1 is created from its\n' +
   'template web@.service.';
-const neverWaitsForGlobal = 'Waits until it is done, except for global units.';
+const neverWaitsForGlobal = 'Waits for the operation to complete, except for global units.';
 
 /** In the order of help. */
 export const commands: Readonly<Record<string, Command>> = {
@@ -121,7 +121,7 @@ export const commands: Readonly<Record<string, Command>> = {
     flags: [full, noLegend, fields('unit,load,active,sub,machine,hash', 'unit,machine,active,sub')],
   },
   'list-unit-files': {
-    summary: 'List all units that the cluster knows',
+    summary: 'List all units submitted to the cluster',
     words: '',
     flags: [
       full,
@@ -130,7 +130,7 @@ export const commands: Readonly<Record<string, Command>> = {
     ],
   },
   submit: {
-    summary: 'Give units to the cluster without placing them',
+    summary: 'Upload units to the cluster without placing them',
     words: 'UNIT...',
     description: startsFiles,
     flags: [replace, sign],
@@ -148,7 +148,7 @@ export const commands: Readonly<Record<string, Command>> = {
     flags: [replace, ...blocking, sign],
   },
   stop: {
-    summary: 'Stop units, which stay on their machines',
+    summary: 'Stop units and keep them loaded on their machines',
     words: 'UNIT...',
     description: neverWaitsForGlobal,
     flags: blocking,
@@ -160,7 +160,7 @@ export const commands: Readonly<Record<string, Command>> = {
     flags: blocking,
   },
   unload: {
-    summary: 'Stop units and take them off their machines',
+    summary: 'Stop units and unload them from their machines',
     words: 'UNIT...',
     description: neverWaitsForGlobal,
     flags: blocking,
@@ -170,14 +170,14 @@ export const commands: Readonly<Record<string, Command>> = {
     words: 'UNIT...',
     flags: blocking,
   },
-  cat: { summary: 'Print the text of a unit', words: 'UNIT', flags: [] },
+  cat: { summary: 'Print the contents of a unit file', words: 'UNIT', flags: [] },
   explain: {
-    summary: 'Say why a unit is where it is, or why no machine has it',
+    summary: 'Explain where a unit is placed, or why no machine can run it',
     words: 'UNIT',
     flags: [],
   },
   status: {
-    summary: 'Print what systemd says of units',
+    summary: 'Print the systemd status of units',
     words: 'UNIT...',
     flags: [sshPort],
   },
@@ -185,14 +185,14 @@ export const commands: Readonly<Record<string, Command>> = {
     summary: 'Print the log of a unit',
     words: 'UNIT',
     flags: [
-      { name: 'lines', short: 'n', value: 'number', fallback: '10', usage: 'how many' },
-      { name: 'follow', short: 'f', usage: 'go on with new lines' },
+      { name: 'lines', short: 'n', value: 'number', fallback: '10', usage: 'number of log lines to print' },
+      { name: 'follow', short: 'f', usage: 'keep printing new log lines' },
       {
         name: 'output',
         short: 'o',
         value: 'text',
         fallback: 'short',
-        usage: 'a format of journalctl',
+        usage: 'journalctl output format',
       },
       { name: 'sudo', usage: 'read the log as root' },
       sshPort,
@@ -201,20 +201,20 @@ export const commands: Readonly<Record<string, Command>> = {
   ssh: {
     summary: 'Log in to a machine, or run a command there',
     words: '{MACHINE|UNIT} [COMMAND...]',
-    description: 'MACHINE is the beginning of an id. A unit stands for the machine that it is on.',
+    description: 'MACHINE is a prefix of a machine ID. A unit name selects the machine of that unit.',
     flags: [
-      { name: 'machine', short: 'm', value: 'text', usage: 'the machine with this id' },
-      { name: 'unit', short: 'u', value: 'text', usage: 'the machine of this unit' },
-      { name: 'forward-agent', short: 'A', usage: 'let the machine use your ssh-agent' },
+      { name: 'machine', short: 'm', value: 'text', usage: 'connect to the machine with this ID' },
+      { name: 'unit', short: 'u', value: 'text', usage: 'connect to the machine of this unit' },
+      { name: 'forward-agent', short: 'A', usage: 'forward your ssh-agent to the machine' },
       sshPort,
     ],
   },
   'fd-forward': {
-    summary: 'Connect stdin and stdout with a unix socket',
+    summary: 'Connect stdin and stdout to a Unix socket',
     words: 'SOCKET',
     flags: [],
   },
   verify: { summary: 'Deprecated: units cannot be signed', words: 'UNIT', flags: [] },
   version: { summary: 'Print the version', words: '', flags: [] },
-  help: { summary: 'Print the help of fleetctl or of a command', words: '[COMMAND]', flags: [] },
+  help: { summary: 'Print help for fleetctl or for a command', words: '[COMMAND]', flags: [] },
 };

@@ -17,7 +17,7 @@ export async function connect(flags: Flags, io: Io, command: string): Promise<Fl
   const driver = driverOf(flags, url);
   const tls = flags.text('endpoint').includes('https:') ? readTls(flags, io) : {};
   if (driver === 'etcd') {
-    if (flags.text('tunnel') !== '') throw new Error('--tunnel leads to fleetd only, not to etcd');
+    if (flags.text('tunnel') !== '') throw new Error('--tunnel works only with fleetd, not with --driver=etcd');
     const { connectRegistry } = await import('./connect-registry.js');
     return connectRegistry(flags, io, tls);
   }
@@ -37,13 +37,13 @@ export async function connect(flags: Flags, io: Io, command: string): Promise<Fl
   const requests = new ApiRequests({ address, takesStale, trace });
   return new ApiDriver(requests, io.signal, {
     onStale: (age) =>
-      io.stderr(`WARNING: fleetd has no answer from etcd. This is ${age} seconds old.\n`),
+      io.stderr(`WARNING: fleetd cannot reach etcd. This data is ${age} seconds old.\n`),
     onClose: () => tunnel?.close(),
   });
 }
 
 async function throughTunnel(flags: Flags, io: Io, url: URL): Promise<Tunnel> {
-  if (url.protocol === 'https:') throw new Error('--tunnel leads to unix:// and http:// only');
+  if (url.protocol === 'https:') throw new Error('--tunnel supports only unix:// and http:// endpoints');
   const { openTunnel } = await import('./tunnel.js');
   const port = url.port === '' ? '80' : url.port;
   const target = isSocket(url) ? decodeURIComponent(url.pathname) : `${url.hostname}:${port}`;
@@ -66,13 +66,13 @@ function readEndpoint(text: string): URL {
     throw new Error(`unable to connect to host ${host} with scheme ${kind}. ${hint}`);
   }
   if (isSocket(url) || scheme === 'http' || scheme === 'https') return url;
-  throw new Error(`${text} begins with none of unix://, http:// and https://`);
+  throw new Error(`${text} must begin with unix://, http:// or https://`);
 }
 
 function driverOf(flags: Flags, url: URL): 'API' | 'etcd' {
   const given = flags.text('driver');
   if (given === 'API' || given === 'etcd') return given;
-  if (given !== '') throw new Error(`unrecognized driver ${JSON.stringify(given)}: API or etcd`);
+  if (given !== '') throw new Error(`unrecognized driver ${JSON.stringify(given)}: use API or etcd`);
   const isEtcd = ['2379', '4001'].includes(url.port) || !flags.isOn('experimental-api');
   return isEtcd ? 'etcd' : 'API';
 }

@@ -23,7 +23,7 @@ export async function run(context: Context): Promise<number> {
   const changed: string[] = [];
   for (const name of names) {
     const unit = await context.fleet.unit(name);
-    if (unit === undefined) throw new Error(`Unit ${name} has been destroyed meanwhile`);
+    if (unit === undefined) throw new Error(`Unit ${name} was destroyed in the meantime`);
     const isTriggered =
       command === 'load' ? await load(context, unit) : await start(context, unit, judges);
     if (isTriggered && isGlobal(unit)) stdout(`Triggered global unit ${name} ${command}\n`);

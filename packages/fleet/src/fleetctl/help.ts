@@ -10,7 +10,7 @@ export function globalHelp(version: string): string {
     'USAGE:\n\tfleetctl [flags] COMMAND [flags] [words]\n\n' +
     `VERSION:\n\t${version}\n\n` +
     `COMMANDS:\n${helpColumns('\t', rows)}\n` +
-    `OPTIONS, each with a variable like FLEETCTL_ENDPOINT:\n${flagLines(globalFlags)}`
+    `OPTIONS, which can also be set with environment variables such as FLEETCTL_ENDPOINT:\n${flagLines(globalFlags)}`
   );
 }
 

@@ -40,7 +40,7 @@ export class Judges {
     const { unit } = seen;
     if (unit === undefined) return gone;
     if (unit.targetState !== 'launched')
-      return { kind: 'failed', why: 'has been stopped meanwhile' };
+      return { kind: 'failed', why: 'was stopped in the meantime' };
     if (unit.currentState !== 'launched') return this.#unplaced(unit);
     if (!this.#since.has(name)) await this.#tell(unit);
     const state = stateOf(seen);
@@ -49,7 +49,7 @@ export class Judges {
     if (state === undefined) return waiting(`has no state on ${place} yet`);
     const { activeState, subState, loadState, hash } = state;
     const shown = `${activeState} (${subState})`;
-    if (hash !== '' && hash !== unit.file.hash) return waiting(`has its old text on ${place}`);
+    if (hash !== '' && hash !== unit.file.hash) return waiting(`still has its old unit file on ${place}`);
     if (running.includes(activeState) && loadState === 'loaded') return done;
     if (changing.includes(activeState)) return waiting(`is ${shown} on ${place}`);
     const isNew = activeState === 'failed' && this.#before.get(name) !== 'failed';
@@ -104,9 +104,9 @@ export class Judges {
   async #unplaced({ name, machineId }: UnitView): Promise<Verdict> {
     if (machineId === undefined) {
       const why = (await this.#fleet.explain(name))?.summary;
-      return waiting(`has no machine: ${why ?? 'none fits, or no fleetd places units'}`);
+      return waiting(`has no machine: ${why ?? 'no machine matches, or no fleetd is scheduling units'}`);
     }
-    return waiting(`has not been taken by ${await this.#names.of(machineId)} yet`);
+    return waiting(`has not been loaded by ${await this.#names.of(machineId)} yet`);
   }
 
   async #tell(unit: UnitView): Promise<void> {
@@ -121,7 +121,7 @@ export class Judges {
   }
 }
 
-const gone: Verdict = { kind: 'failed', why: 'has been destroyed meanwhile' };
+const gone: Verdict = { kind: 'failed', why: 'was destroyed in the meantime' };
 
 function waiting(why: string): Verdict {
   return { kind: 'waiting', why };

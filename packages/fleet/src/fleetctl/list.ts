@@ -81,7 +81,7 @@ async function print<T>(
   }
   if (unknown !== undefined) {
     const known = Object.keys(columns).join(',');
-    stderr(`Invalid key in output format: ${JSON.stringify(unknown)}. Choose of ${known}\n`);
+    stderr(`Invalid key in output format: ${JSON.stringify(unknown)}. Choose from ${known}\n`);
     return 1;
   }
   const rows: string[][] = flags.isOn('no-legend')

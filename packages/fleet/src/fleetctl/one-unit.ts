@@ -25,13 +25,13 @@ async function explain({ fleet, stdout, stderr }: Context, name: string): Promis
   const found = await fleet.explain(name);
   if (found === undefined) {
     const isThere = (await fleet.unit(name)) !== undefined;
-    stderr(isThere ? 'This fleetd explains nothing\n' : `Unit ${name} not found\n`);
+    stderr(isThere ? 'This fleetd does not support explain\n' : `Unit ${name} not found\n`);
     return 1;
   }
   stdout(`${name}: ${found.summary}\n`);
   const names = new MachineNames(fleet);
   for (const [id, why] of found.machines) {
-    stdout(`  ${await names.of(id)}: ${why ?? 'it can be there'}\n`);
+    stdout(`  ${await names.of(id)}: ${why ?? 'it can run there'}\n`);
   }
   return 0;
 }

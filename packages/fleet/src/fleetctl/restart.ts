@@ -17,7 +17,7 @@ export async function run(context: Context): Promise<number> {
   let isFine = true;
   for (const name of names) {
     const unit = await context.fleet.unit(name);
-    if (unit === undefined) throw new Error(`Unit ${name} has been destroyed meanwhile`);
+    if (unit === undefined) throw new Error(`Unit ${name} was destroyed in the meantime`);
     if (!(await restart(context, unit))) isFine = false;
   }
   return isFine ? 0 : 1;

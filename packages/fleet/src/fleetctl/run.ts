@@ -32,7 +32,7 @@ export async function told({ command, flags, words }: CommandLine): Promise<stri
   if (topic === '') return globalHelp(fleetVersion);
   const known = commands[topic];
   if (known !== undefined) return commandHelp(topic, known);
-  throw new FleetError('E_FLEETCTL_USAGE', `there is no command ${JSON.stringify(topic)}`);
+  throw new FleetError('E_FLEETCTL_USAGE', `unknown command ${JSON.stringify(topic)}`);
 }
 
 async function runCommand({ command, flags, words }: CommandLine, io: Io): Promise<number> {
@@ -42,7 +42,7 @@ async function runCommand({ command, flags, words }: CommandLine, io: Io): Promi
   }
   if (command === 'fd-forward') {
     if (io.reach !== undefined) {
-      io.stderr('fd-forward works on machines of fleet only\n');
+      io.stderr('fd-forward works only on a fleet machine\n');
       return 1;
     }
     const { forward } = await import('./fd-forward.js');

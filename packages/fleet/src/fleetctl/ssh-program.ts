@@ -12,8 +12,8 @@ export function runSsh(
   const dial = environment[dialVariable];
   const sharesMachine = host === homeFrom(dial) || dialMapFrom(dial)(host) !== host;
   if (!sharesMachine) return runProgram(sshWords(flags, host, ...more));
-  const why = 'nodes that are plain processes have no sshd';
-  stderr(`${why}, and ${host} would be the machine below them. Use corral shell or corral exec\n`);
+  const why = 'process nodes have no sshd';
+  stderr(`${why}, so ssh to ${host} would reach the host instead. Use corral shell or corral exec\n`);
   return Promise.resolve(1);
 }
 

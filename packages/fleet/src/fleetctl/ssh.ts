@@ -62,5 +62,5 @@ async function findUnit(
   if (unit === undefined) return { why: 'unit does not exist' };
   if (isGlobal(unit)) return { why: 'a global unit is on many machines' };
   const machine = machines.find(({ id }) => id === unit.machineId);
-  return machine === undefined ? { why: 'unit is on no machine' } : { machine };
+  return machine === undefined ? { why: 'unit is not placed on any machine' } : { machine };
 }

@@ -61,7 +61,7 @@ export async function submitUnits(context: Context): Promise<readonly string[] |
 async function planUnit(context: Context, word: string): Promise<Plan | string> {
   const name = unitNameOf(word);
   const nameProblem = unitNameProblem(name);
-  if (nameProblem !== undefined) return `${JSON.stringify(word)} names no unit: ${nameProblem}`;
+  if (nameProblem !== undefined) return `${JSON.stringify(word)} is not a valid unit name: ${nameProblem}`;
   const known = await context.fleet.unit(name);
   if (known !== undefined) return planKnown(context, word, known);
   const file = await textOfNew(context, word);
@@ -80,7 +80,7 @@ async function planKnown(
   const kept: Plan = { name, known, file: undefined };
   const local = await findFile(word, signal);
   if (!flags.isOn('replace')) {
-    if (typeof local === 'string') stderr(`WARNING: ${local}. Unit ${name} keeps its text\n`);
+    if (typeof local === 'string') stderr(`WARNING: ${local}. Unit ${name} is left unchanged\n`);
     else if (isChanged(known, local)) stderr(differs(known, local));
     return kept;
   }
@@ -115,7 +115,7 @@ async function textOfNew(
   }
   if (typeof local === 'string') {
     if (flags.isOn('replace')) return local;
-    stderr(`WARNING: ${local}. Unit ${name} gets the text of Unit(${template}) in registry\n`);
+    stderr(`WARNING: ${local}. Unit ${name} is created from Unit(${template}) in the registry\n`);
   } else if (isChanged(stored, local)) {
     if (flags.isOn('replace')) return local.file;
     stderr(differs(stored, local));

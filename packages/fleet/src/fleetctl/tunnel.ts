@@ -19,7 +19,7 @@ export async function openTunnel(flags: Flags, io: Io, target: string): Promise<
     rmSync(folder, { recursive: true, force: true });
   };
   const ended = program.exitCode.then((code) => {
-    throw new Error(`ssh made no tunnel to ${flags.text('tunnel')} (exit code ${code})`);
+    throw new Error(`ssh could not open a tunnel to ${flags.text('tunnel')} (exit code ${code})`);
   });
   try {
     const isThere = (): true | undefined => existsSync(socketPath) || undefined;

@@ -52,7 +52,7 @@ export async function waitForUnits(
       else if (now - begun >= patienceMs && told.get(name) !== why) {
         stderr(`Waiting for unit ${name}, which ${why}\n`);
         if (told.size === 0)
-          stderr('Ctrl-C ends the wait, and changes nothing; --no-block has none\n');
+          stderr('Press Ctrl-C to stop waiting (the units are not affected), or use --no-block\n');
         told.set(name, why);
       }
     }

@@ -92,10 +92,10 @@ function configFrom(file: string | undefined, environment: Environment): FleetdC
   const seconds = (key: Key): number => secondsOf(values[key]) * 1_000;
   const flag = (key: Key): boolean => booleanOf(values[key]);
   if (flag('systemd_user')) {
-    throw refused(values.systemd_user, 'units run on the system’s own systemd only. Leave it out');
+    throw refused(values.systemd_user, 'only the system instance of systemd is supported. Remove this setting');
   }
   const more = [
-    ...(flag('enable_grpc') ? ['enable_grpc is ignored: states go to the registry alone'] : []),
+    ...(flag('enable_grpc') ? ['enable_grpc is ignored: states are reported only to the registry'] : []),
     ...(values.units_directory.text.replace(/\/*$/, '/') === '/run/fleet/units/'
       ? []
       : ['units_directory is ignored: units are kept in /run/fleet/units/']),
@@ -138,7 +138,7 @@ function listOf(setting: Setting): readonly string[] {
   const urls = bare.split(',').map((part) => part.trim().replace(/^"(.*)"$/, '$1'));
   const bad = urls.find((url) => !/^https?:\/\/[^/\s]/.test(url));
   if (bad === undefined) return urls;
-  throw refused(setting, `${JSON.stringify(bad)} is no URL. Write http://HOST:PORT`);
+  throw refused(setting, `${JSON.stringify(bad)} is not a URL. Use http://HOST:PORT`);
 }
 
 function placesOf(setting: Setting): readonly Place[] {
@@ -146,8 +146,8 @@ function placesOf(setting: Setting): readonly Place[] {
   return setting.text.split(',').map((part) => {
     const place = readPlace(part.trim());
     if (place !== undefined) return place;
-    const why = `${JSON.stringify(part.trim())} is no place to listen`;
-    throw refused(setting, `${why}. Write unix:///PATH or http://HOST:PORT`);
+    const why = `${JSON.stringify(part.trim())} is not a valid listen address`;
+    throw refused(setting, `${why}. Use unix:///PATH or http://HOST:PORT`);
   });
 }
 
@@ -177,13 +177,13 @@ function numberOf(setting: Setting, what: string): number {
 function secondsOf(setting: Setting): number {
   const value = numberOf(setting, 'a number of seconds');
   if (value > 0) return value;
-  throw refused(setting, 'it has to be above 0');
+  throw refused(setting, 'it must be greater than 0');
 }
 
 function booleanOf(setting: Setting): boolean {
   const value = parseGoBoolean(setting.text);
   if (value !== undefined) return value;
-  throw refused(setting, `${JSON.stringify(setting.text)} is neither true nor false`);
+  throw refused(setting, `${JSON.stringify(setting.text)} must be true or false`);
 }
 
 const units: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
@@ -197,7 +197,7 @@ function durationOf(setting: Setting): number {
     0,
   );
   if (isWhole && ms >= 2_000) return ms;
-  const why = isWhole ? 'is shorter than 2s' : 'is no duration. Write it with its unit, as 30s';
+  const why = isWhole ? 'is shorter than 2s' : 'is not a duration. Include the unit, as in 30s';
   throw refused(setting, `${JSON.stringify(setting.text)} ${why}`);
 }
 

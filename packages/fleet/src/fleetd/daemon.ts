@@ -135,7 +135,7 @@ export class Fleetd {
   async #end(parts: readonly Promise<void>[]): Promise<void> {
     for (const ended of await Promise.allSettled(parts)) {
       if (ended.status === 'fulfilled') continue;
-      this.#logger.warn('left something in the registry, where it expires', {
+      this.#logger.warn('could not remove all entries from the registry; they will expire', {
         error: errorMessage(ended.reason),
       });
     }

@@ -35,7 +35,7 @@ export class FenceFile implements FenceMemory {
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing) {
-        this.#logger.warn('another fleetd would not know when units have to stop', {
+        this.#logger.warn('cannot update the fence file; the next fleetd will not know when to stop units', {
           error: errorMessage(error),
         });
       }

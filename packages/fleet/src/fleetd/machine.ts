@@ -10,8 +10,8 @@ export function readMachineId(file: string): string {
   const id = readText(file).trim();
   // It becomes a part of keys.
   if (/^[\w.:-]+$/.test(id)) return id;
-  const why = id === '' ? 'is empty' : `has ${JSON.stringify(id.slice(0, 40))}`;
-  throw noMachineId(`${file} ${why}. systemd-machine-id-setup makes a new id`);
+  const why = id === '' ? 'is empty' : `contains ${JSON.stringify(id.slice(0, 40))}`;
+  throw noMachineId(`${file} ${why}. Run systemd-machine-id-setup to create a new ID`);
 }
 
 function readText(file: string): string {

@@ -118,9 +118,9 @@ async function reload(): Promise<void> {
     const options = optionsFor(read.config);
     await running.abandon();
     running = new Fleetd(options);
-    logger.info('has read its settings again');
+    logger.info('reloaded the settings');
   } catch (error) {
-    logger.error('goes on with its old settings', { error: errorMessage(error) });
+    logger.error('cannot reload the settings; keeping the old ones', { error: errorMessage(error) });
   }
 }
 

@@ -71,7 +71,7 @@ export function readSettings(file: string | undefined, environment: Environment)
     if (unsupported.includes(key)) {
       notices.push(`Config option ${key} is no longer supported - ignoring`);
     } else if (!(key in defaults)) {
-      notices.push(`there is no setting ${from}: it is left out`);
+      notices.push(`ignoring unknown setting ${from}`);
     }
   }
   const values = Object.entries(defaults).map(([key, text]) => {

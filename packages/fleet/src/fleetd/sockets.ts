@@ -74,6 +74,6 @@ async function clear(path: string): Promise<void> {
     socket.once('connect', () => resolve(true)).once('error', () => resolve(false));
     socket.once('connect', () => socket.destroy());
   });
-  if (isUsed) throw new Error('another program answers there');
+  if (isUsed) throw new Error('another program is listening there');
   rmSync(path, { force: true });
 }

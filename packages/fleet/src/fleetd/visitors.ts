@@ -33,7 +33,7 @@ export function guarded(handler: RequestListener, sources = sourcesHere): Reques
 }
 
 const cureOf = (name: string): string =>
-  `ask it by its address, or give that the name ${name} in its /etc/hosts`;
+  `use its IP address, or add the name ${name} for that address to its /etc/hosts`;
 
 function isOwnName(name: string, sources: () => NameSources): boolean {
   // Nobody outside can let these mean anything: no such domains are sold. The second are those of nodes.

@@ -114,7 +114,7 @@ function expand(text: string, name: string): string {
 
 function peer({ option, text }: Item, mistakes: string[]): string {
   const problem = unitNameProblem(text.replaceAll('%i', 'i'));
-  if (problem !== undefined) mistakes.push(`${option}= names no unit: ${quote(text)}: ${problem}`);
+  if (problem !== undefined) mistakes.push(`${option}= has an invalid unit name: ${quote(text)}: ${problem}`);
   return text;
 }
 
@@ -126,8 +126,8 @@ function metadata(
   for (const { option, text } of items) {
     const [key = '', value = '', ...more] = text.split('=');
     if (key === '' || value === '' || more.length > 0) {
-      const advice = more.length > 0 ? '. Write each on a line of its own' : '';
-      mistakes.push(`${option}= needs KEY=VALUE and has ${quote(text)}${advice}`);
+      const advice = more.length > 0 ? '. Put each pair on its own line' : '';
+      mistakes.push(`${option}= must be KEY=VALUE, but is ${quote(text)}${advice}`);
       continue;
     }
     wanted.set(key, (wanted.get(key) ?? new Set()).add(value));
@@ -138,7 +138,7 @@ function metadata(
 function isTrue(item: Item | undefined, mistakes: string[]): boolean {
   if (item === undefined || /^(false|no|0|off|f)$/i.test(item.text)) return false;
   if (/^(true|yes|1|on|t)$/i.test(item.text)) return true;
-  mistakes.push(`${item.option}= is neither true nor false: ${quote(item.text)}`);
+  mistakes.push(`${item.option}= must be true or false, but is ${quote(item.text)}`);
   return false;
 }
 

@@ -45,7 +45,7 @@ export function parseUnitText(
       const equals = line.indexOf('=');
       if (equals < 0) {
         const why = 'unexpected newline encountered while parsing option name: there is no "="';
-        throw broken(at, `${why}. Perhaps the line before it lacks its \\ at the end`);
+        throw broken(at, `${why}. The previous line may be missing a trailing \\`);
       }
       const first = line.slice(equals + 1);
       const value = continued(first, lines, at + 1);

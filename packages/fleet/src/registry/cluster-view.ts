@@ -89,7 +89,7 @@ export class ClusterView {
         if (!signal.aborted) this.#rounds.wake();
       },
       (error: unknown) => {
-        logger.warn('cannot watch the registry, and reads it from time to time', {
+        logger.warn('cannot watch the registry; polling instead', {
           error: errorMessage(error),
         });
       },

@@ -35,7 +35,7 @@ export function readMachines(
     if (node === undefined) continue;
     const machine = readMachine(node.value ?? '');
     if (machine?.id !== nameOf(entry)) {
-      onBadKey(node, 'it does not describe its machine');
+      onBadKey(node, 'it is not a valid machine record');
       continue;
     }
     const metadata = new Map(machine.metadata);
@@ -67,7 +67,7 @@ export function readJobEntries(
     const hash = readJobHash(node.value ?? '');
     const problem = unitNameProblem(name);
     if (hash === undefined || problem !== undefined) {
-      onBadKey(node, problem ?? 'it does not name the text of its unit');
+      onBadKey(node, problem ?? 'it does not refer to a unit file');
       return [];
     }
     return {
@@ -111,7 +111,7 @@ export function withTexts(
   for (const { hash, node, ...entry } of entries) {
     const file = known.files.get(hash);
     if (file === undefined) {
-      onBadKey(node, `the text ${hash} of its unit is missing or broken`);
+      onBadKey(node, `its unit file ${hash} is missing or invalid`);
       continue;
     }
     const before = known.jobs.get(entry.name);
@@ -133,7 +133,7 @@ export function readStates(
     for (const node of inOrder(unit)) {
       const at = { unit: nameOf(unit), machineId: nameOf(node) };
       const state = readUnitState(node.value ?? '', at);
-      if (state === undefined) onBadKey(node, 'it is no state of a unit');
+      if (state === undefined) onBadKey(node, 'it is not a valid unit state');
       else found.set(at.machineId, state);
     }
     if (found.size > 0) states.set(nameOf(unit), found);

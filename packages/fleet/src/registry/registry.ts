@@ -132,7 +132,7 @@ export class Registry {
   readonly #onBadKey: OnBadKey = ({ key, modifiedIndex }, why) => {
     if (this.#told.get(key) === modifiedIndex) return;
     this.#told.set(key, modifiedIndex);
-    this.#logger.warn('left out a value of the registry', { key, why });
+    this.#logger.warn('ignored an invalid registry value', { key, why });
   };
 }
 

@@ -142,7 +142,7 @@ describe('an agent', () => {
     await machines.until(() => expect(log.lines).not.toEqual([]));
 
     expect(log.lines).toMatchObject([
-      { fields: { error: 'another machine has the id of this one, m1' } },
+      { fields: { error: 'another machine has the same machine ID, m1' } },
     ]);
     expect(units.calls).toEqual([]);
   });

@@ -169,21 +169,21 @@ describe('units', () => {
       'there.service',
       { desiredState: 'bogus' },
       400,
-      'invalid desiredState "bogus": it is one of inactive, loaded, launched',
+      'invalid desiredState "bogus": must be one of inactive, loaded, launched',
     ],
     [
       'there.service',
       { options: [exec, { section: 'X-Fleet', name: 'MachineMetadata', value: 'x' }] },
       400,
-      '[X-Fleet] MachineMetadata= needs KEY=VALUE and has "x"',
+      '[X-Fleet] MachineMetadata= must be KEY=VALUE, but is "x"',
     ],
     [
       'a.service',
       { options: [{ value: 'x' }] },
       400,
-      'unable to decode body: options are a list of objects with section, name and value',
+      'unable to decode body: options must be a list of objects with section, name and value',
     ],
-    ['a.service', [], 400, 'unable to decode body: it is no object'],
+    ['a.service', [], 400, 'unable to decode body: it is not an object'],
   ])('are not changed by PUT %s %j', async (unit, body, status, message) => {
     await cluster.submit('there.service');
     await cluster.submit('there@.service');

@@ -50,8 +50,8 @@ describe('status and log', () => {
     ['units/a.service/log?lines=3', 200, 'a.service m1 3\n'],
     ['units/b.service/status', 404, 'unit does not exist'],
     ['units/a.service/log?machineID=m3', 404, '"message":""'],
-    ['units/all.service/log', 409, 'name one with machineID='],
-    ['units/a.service/log?lines=x', 400, 'lines is no number'],
+    ['units/all.service/log', 409, 'specify one with machineID='],
+    ['units/a.service/log?lines=x', 400, 'lines is not a number'],
   ])('%s is answered %i', async (path, status, text) => {
     const got = await api.ask('GET', `/ext/v1/${path}`);
 

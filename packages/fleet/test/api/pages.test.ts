@@ -20,7 +20,7 @@ describe('a page', () => {
     ['nextPageToken=ZAACAA==&nextPageToken=ZAACAA==', 'too many values for page token'],
     ['nextPageToken=AgACAA==', 'token limit must be 100'],
     ['nextPageToken=ZAAAAA==', 'token page must be greater than zero'],
-    ['nextPageToken=x', 'page token "x" is none of this API: it needs 4 bytes in base64'],
+    ['nextPageToken=x', 'page token "x" is not valid: it must be 4 bytes in base64'],
   ])('is refused for %s', (query, why) => {
     expect(page(query)).toBe(why);
   });

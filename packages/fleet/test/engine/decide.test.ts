@@ -218,7 +218,7 @@ describe('units of a machine that is gone', () => {
 
     expect([moved(early), early.keeping]).toEqual([
       [],
-      'the store was away, and machines get time to come back',
+      'etcd was unavailable, so machines are given time to reconnect',
     ]);
     expect(moved(late)).toHaveLength(2);
   });
@@ -273,7 +273,7 @@ describe('units of a machine that is gone', () => {
     ] as const)('stay when those left %s', (_, times) => {
       const decision = watch(times);
 
-      expect([moved(decision), decision.keeping]).toEqual([[], 'only 2 of 5 machines are there']);
+      expect([moved(decision), decision.keeping]).toEqual([[], 'only 2 of 5 machines are up']);
     });
 
     it('move as soon as half of them are back, or if that is wanted', () => {

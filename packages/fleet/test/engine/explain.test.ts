@@ -20,15 +20,15 @@ describe('explainUnit', () => {
     [
       'nobody wants to run',
       { 'a.service': { state: 'inactive' } },
-      'it is only stored. Nobody has asked to load or start it',
+      'it has been submitted, but not loaded or started',
     ],
     ['is on a machine', { 'a.service': { on: long } }, 'it is on 1b7d4928...'],
-    ['has no machine yet', { 'a.service': { asks: ['MachineID=m2'] } }, 'it goes to m2'],
+    ['has no machine yet', { 'a.service': { asks: ['MachineID=m2'] } }, 'it will be placed on m2'],
     [
       'lost its machine',
       { 'a.service': { on: 'gone' } },
-      'it is on gone, which is gone. It moves once the engine is sure of that: not soon after the ' +
-        'store was away, and not while fewer than half of the machines are there',
+      'it is on gone, which is gone. It moves once the engine is sure of that: not right after an ' +
+        'etcd outage, and not while fewer than half of the machines are up',
     ],
     [
       'is global',
@@ -41,13 +41,13 @@ describe('explainUnit', () => {
         'a.service': { asks: ['MachineMetadata=region=eu', 'Conflicts=b.*'] },
         'b.service': { on: long },
       },
-      'no machine can take it. 1b7d4928...: it conflicts with b.service; m2: MachineMetadata= asks ' +
-        'for region=eu, and the machine has no region',
+      'no machine can run it. 1b7d4928...: it conflicts with b.service; m2: MachineMetadata= ' +
+        'requires region=eu, but the machine has no region',
     ],
     [
       'conflicts with one that runs everywhere',
       { 'a.service': { asks: ['Conflicts=g.*'] }, 'g.service': { asks: ['Global=true'] } },
-      'no machine can take it. 1b7d4928..., m2: it conflicts with g.service',
+      'no machine can run it. 1b7d4928..., m2: it conflicts with g.service',
     ],
   ])('tells of a unit that %s', (_, units, summary) => {
     expect(explain(units)?.summary).toBe(summary);
@@ -55,13 +55,13 @@ describe('explainUnit', () => {
 
   it.each<[Readonly<Record<string, UnitPlan>>, string]>([
     [{}, 'does not exist'],
-    [{ 'b.service': { state: 'inactive' } }, 'is not to run'],
+    [{ 'b.service': { state: 'inactive' } }, 'is inactive'],
     [{ 'b.service': { asks: ['MachineID=m3'] } }, 'has no machine either'],
     [{ 'b.service': { asks: ['Global=true', 'MachineID=m3'] } }, 'does not run there'],
   ])('tells what is wrong with the unit that it has to be with: %j', (units, state) => {
     const found = explain({ 'a.service': { asks: ['MachineOf=b.service'] }, ...units });
 
-    expect(found?.machines.get('m2')).toBe(`MachineOf= asks for b.service, which ${state}`);
+    expect(found?.machines.get('m2')).toBe(`MachineOf= requires b.service, which ${state}`);
   });
 
   it('tells for each machine what is in the way', () => {
@@ -71,14 +71,14 @@ describe('explainUnit', () => {
     });
 
     expect(Object.fromEntries(found?.machines ?? [])).toEqual({
-      [long]: 'MachineMetadata= asks for region=us, and the machine has region=eu',
-      m2: 'MachineMetadata= asks for region=us, and the machine has no region',
+      [long]: 'MachineMetadata= requires region=us, but the machine has region=eu',
+      m2: 'MachineMetadata= requires region=us, but the machine has no region',
     });
   });
 
   it('says when no engine leads, and nothing of a unit that does not exist', () => {
     expect(explain({ 'a.service': {} }, { lease: undefined })?.summary).toBe(
-      'it goes to 1b7d4928... when an engine leads, and none does',
+      'it will be placed on 1b7d4928... once an engine is elected leader; there is no leader now',
     );
     expect(explain({})).toBeUndefined();
   });

@@ -29,13 +29,13 @@ describe('a command line', () => {
   });
 
   it.each([
-    ['bogus', 'there is no command "bogus". See fleetctl --help'],
-    ['list-unit', 'list-unit may be list-units or list-unit-files. See fleetctl --help'],
-    ['cat --bogus', 'there is no flag --bogus. See fleetctl --help'],
+    ['bogus', 'unknown command "bogus". See fleetctl --help'],
+    ['list-unit', 'list-unit is ambiguous: it could be list-units or list-unit-files. See fleetctl --help'],
+    ['cat --bogus', 'unknown flag --bogus. See fleetctl --help'],
     ['cat --replace', 'cat has no flag --replace. See fleetctl cat --help'],
     ['--endpoint', '--endpoint needs a value. See fleetctl --help'],
-    ['start --no-block=x', '--no-block: "x" is neither true nor false. See fleetctl --help'],
-    ['start --block-attempts x', '--block-attempts: "x" is no number. See fleetctl --help'],
+    ['start --no-block=x', '--no-block: "x" must be true or false. See fleetctl --help'],
+    ['start --block-attempts x', '--block-attempts: "x" is not a number. See fleetctl --help'],
   ])('that means nothing ends with 2: %s', async (line, message) => {
     const ran = await fleetctl(line.split(' '));
 

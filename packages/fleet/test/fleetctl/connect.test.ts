@@ -34,10 +34,10 @@ describe('an endpoint', () => {
   it.each([
     ['unix://var/run/fleet.sock', 'unable to connect to host "var" with scheme "unix"'],
     ['127.0.0.1:1', 'URL scheme undefined'],
-    ['ftp://a', 'begins with none of unix://, http:// and https://'],
+    ['ftp://a', 'must begin with unix://, http:// or https://'],
     [
       'unix:///no/such.sock',
-      'cannot reach fleetd at unix:///no/such.sock: there is no such socket',
+      'cannot reach fleetd at unix:///no/such.sock: the socket does not exist',
     ],
   ])('%s is refused with the reason', async (endpoint, why) => {
     const ran = await fleetctl(['--endpoint', endpoint, 'list-units']);
@@ -49,7 +49,7 @@ describe('an endpoint', () => {
   it('may be HTTP, and nobody may listen there', async () => {
     const ran = await fleetctl(['--endpoint', await refusingUrl(), 'list-units']);
 
-    expect(ran.stderr).toContain('nobody listens there. Is fleetd running there?');
+    expect(ran.stderr).toContain('connection refused. Is fleetd running there?');
   });
 
   it('that is an etcd is told from a fleetd', async () => {
@@ -112,7 +112,7 @@ it('lists what fleetd knew while etcd gives no answer, and says so', async () =>
   const ran = await world.run('list-machines --no-legend');
 
   expect([ran.code, ran.stdout]).toEqual([0, 'm1...\t10.0.0.3\tregion=eu\n']);
-  expect(ran.stderr).toMatch(/^WARNING: fleetd has no answer from etcd\. This is \d+ seconds old/);
+  expect(ran.stderr).toMatch(/^WARNING: fleetd cannot reach etcd\. This data is \d+ seconds old/);
 });
 
 describe('--tunnel', () => {
@@ -145,7 +145,7 @@ describe('--tunnel', () => {
   it('ends with ssh', async () => {
     const ran = await world.run('--tunnel bastion list-machines');
 
-    expect(ran.stderr).toContain('ssh made no tunnel to bastion (exit code 1)');
+    expect(ran.stderr).toContain('ssh could not open a tunnel to bastion (exit code 1)');
   });
 });
 

@@ -54,7 +54,7 @@ describe('with a node that is a plain process', () => {
     const ran = await world.run(line, { environment: { CORRAL_DIAL: '9.1' } });
 
     expect(ran).toMatchObject({ code: 1, programs: [] });
-    expect(ran.stderr).toMatch(/^nodes that are plain processes have no sshd, .+ corral exec\n$/);
+    expect(ran.stderr).toMatch(/^process nodes have no sshd, .+ corral exec\n$/);
   });
 });
 
@@ -124,6 +124,6 @@ describe('for a caller that reaches machines by itself', () => {
 
     const ran = await world.run(`fd-forward ${world.api.socket}`, { reach });
 
-    expect(ran).toMatchObject({ code: 1, stderr: 'fd-forward works on machines of fleet only\n' });
+    expect(ran).toMatchObject({ code: 1, stderr: 'fd-forward works only on a fleet machine\n' });
   });
 });

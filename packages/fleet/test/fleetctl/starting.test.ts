@@ -41,7 +41,7 @@ describe('start', () => {
     const line = 'start --block-attempts 1 ./a.service';
     const ran = await world.run(line, { clock: fastClock });
 
-    const why = /no machine can take it\. m1: .*region/;
+    const why = /no machine can run it\. m1: .*region/;
     expect(ran.code).toBe(1);
     expect(ran.stderr).toMatch(why);
     const explained = await world.run('explain a');

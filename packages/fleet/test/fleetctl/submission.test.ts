@@ -140,9 +140,9 @@ it('a bad file keeps all others of the command out', async () => {
 
   expect(ran).toMatchObject({ code: 1, stdout: '' });
   expect(ran.stderr.split('\n')).toEqual([
-    'Unit b.service: [X-Fleet] MachineMetadata= needs KEY=VALUE and has "x"',
+    'Unit b.service: [X-Fleet] MachineMetadata= must be KEY=VALUE, but is "x"',
     'unable to find Unit(c.foo.service) in Registry or on filesystem',
-    `"c!" names no unit: invalid character '!' in unit name`,
+    `"c!" is not a valid unit name: invalid character '!' in unit name`,
     '',
   ]);
   expect(await world.textOf('a.service')).toBeUndefined();

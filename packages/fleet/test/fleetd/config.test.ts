@@ -48,7 +48,7 @@ describe('settings', () => {
       listen: [{ path: '/run/fleet.sock' }, { host: '127.0.0.1', port: 49_153 }],
       reportsPort: 4002,
     });
-    expect(() => configOf('listen=/run/fleet.sock')).toThrow('Write unix:///PATH');
+    expect(() => configOf('listen=/run/fleet.sock')).toThrow('Use unix:///PATH');
     expect(() => configOf('reports_port=70000')).toThrow('70000 is not a port');
   });
 
@@ -102,22 +102,22 @@ describe('settings', () => {
 
     expect(notices).toEqual([
       'Config option verify_units is no longer supported - ignoring',
-      `there is no setting agent_tll of ${file}: it is left out`,
+      `ignoring unknown setting agent_tll of ${file}`,
       'Config option authorized_keys_file is no longer supported - ignoring',
-      'enable_grpc is ignored: states go to the registry alone',
+      'enable_grpc is ignored: states are reported only to the registry',
       'units_directory is ignored: units are kept in /run/fleet/units/',
     ]);
   });
 
   it.each([
-    ['FLEET_AGENT_TTL', '30', '"30" is no duration. Write it with its unit, as 30s'],
+    ['FLEET_AGENT_TTL', '30', '"30" is not a duration. Include the unit, as in 30s'],
     ['FLEET_AGENT_TTL', '1s', '"1s" is shorter than 2s'],
-    ['FLEET_ETCD_SERVERS', '127.0.0.1:2379', '"127.0.0.1:2379" is no URL. Write http://HOST:PORT'],
-    ['FLEET_ENGINE_RECONCILE_INTERVAL', '0', 'it has to be above 0'],
+    ['FLEET_ETCD_SERVERS', '127.0.0.1:2379', '"127.0.0.1:2379" is not a URL. Use http://HOST:PORT'],
+    ['FLEET_ENGINE_RECONCILE_INTERVAL', '0', 'it must be greater than 0'],
     ['FLEET_ETCD_REQUEST_TIMEOUT', '1s', '"1s" is not a number of seconds'],
-    ['FLEET_DISABLE_ENGINE', 'yes', '"yes" is neither true nor false'],
+    ['FLEET_DISABLE_ENGINE', 'yes', '"yes" must be true or false'],
     ['FLEET_ETCD_CAFILE', '/no/ca', 'cannot read /no/ca: ENOENT'],
-    ['FLEET_SYSTEMD_USER', 'true', 'units run on the system’s own systemd only. Leave it out'],
+    ['FLEET_SYSTEMD_USER', 'true', 'only the system instance of systemd is supported. Remove this setting'],
   ])('that mean nothing stop the start: %s=%s', (name, value, why) => {
     expect(() => configOf('', { [name]: value })).toThrow(
       expect.objectContaining({

@@ -43,6 +43,6 @@ it('a file that cannot be written is told once', () => {
   fence.keep(0);
 
   expect(log.lines.map(({ message }) => message)).toEqual([
-    'another fleetd would not know when units have to stop',
+    'cannot update the fence file; the next fleetd will not know when to stop units',
   ]);
 });

@@ -84,7 +84,7 @@ describe('fleetd answers', () => {
 
     await expect(start({ path })).rejects.toMatchObject({
       code: 'E_FLEETD_CONFIG',
-      message: `cannot listen on ${path}: another program answers there`,
+      message: `cannot listen on ${path}: another program is listening there`,
     });
   });
 });

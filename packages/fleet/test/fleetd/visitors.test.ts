@@ -48,7 +48,7 @@ it.each([
 });
 
 it.each([
-  [{ host: 'evil.example.net' }, 'does not know itself as evil.example.net: ask it by its address'],
+  [{ host: 'evil.example.net' }, 'does not know itself as evil.example.net: use its IP address'],
   [{ host: 'core-01.example.net' }, 'does not know itself as core-01.example.net'],
   [{ host: 'other.example.org' }, 'does not know itself as other.example.org'],
   [{ host: '127.0.0.1', origin: 'http://evil.example.net' }, 'pages of other origins may not ask'],

@@ -21,7 +21,7 @@ describe('unitProblem', () => {
       ['MachineOf=b.service', 'Replaces=b*'],
       'unresolvable requirements: peer "b.service" matches replace "b*"',
     ],
-    [['MachineMetadata=region'], '[X-Fleet] MachineMetadata= needs KEY=VALUE and has "region"'],
+    [['MachineMetadata=region'], '[X-Fleet] MachineMetadata= must be KEY=VALUE, but is "region"'],
   ])('refuses %j', (lines, message) => {
     expect(problem('a.service', ...lines)).toBe(message);
   });
@@ -48,8 +48,8 @@ describe('unitProblem', () => {
   it.each([
     [service('ExecStart', '/bin/a \\'), '[Service] ExecStart= ends in a backslash'],
     [service('ExecStart', `/bin/${'a'.repeat(2048)}`), 'line too long (max 2048 bytes)'],
-    [service('ExecStart', '/bin/a\nExecStartPre=/bin/b'), 'a unit file cannot hold'],
-    [service('#ExecStart', '/bin/a'), 'a unit file cannot hold'],
+    [service('ExecStart', '/bin/a\nExecStartPre=/bin/b'), 'not allowed at that position'],
+    [service('#ExecStart', '/bin/a'), 'not allowed at that position'],
     [service('ExecStart', '/bin/a\nb'), 'unexpected newline'],
   ])('refuses options that would come back as others: %j', (options, message) => {
     expect(unitProblem('a.service', options)).toContain(message);

@@ -49,7 +49,7 @@ function readCommand(name: string, rest: readonly string[], values: Options): Re
   const words = parsed.flags.rest;
   if (words.length > command.wordsMax) {
     const extra = words.slice(command.wordsMax).join(' ');
-    return refused(`${name} does not take: ${extra}`, commandHelp(name, command));
+    return refused(`${name} got unexpected arguments: ${extra}`, commandHelp(name, command));
   }
   if (name !== 'help') return { kind: 'run', command: name, words, options: values };
   const [topic] = words;
@@ -71,7 +71,7 @@ function globalHelp(): string {
   const rows = [...commands].map(([name, { summary }]) => [name, summary] as const);
   return (
     'NAME:\n\tlocksmithctl - manage the reboot lock of a cluster\n\n' +
-    'USAGE:\n\tlocksmithctl [global options] COMMAND [words]\n\n' +
+    'USAGE:\n\tlocksmithctl [global options] COMMAND [arguments]\n\n' +
     `VERSION:\n\t${version}\n\n` +
     `COMMANDS:\n${helpColumns('\t', rows)}\n` +
     `GLOBAL OPTIONS:\n${helpColumns('\t', optionRows('LOCKSMITHCTL'))}`

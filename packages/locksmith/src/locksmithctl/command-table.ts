@@ -15,8 +15,8 @@ export const commands: ReadonlyMap<string, Command> = new Map([
   [
     'help',
     {
-      summary: 'Print the help of locksmithctl or of a command',
-      description: 'Prints all commands and options, or more about one command.',
+      summary: 'Print help for locksmithctl or for a command',
+      description: 'Prints all commands and options, or details of one command.',
       words: '[COMMAND]',
       wordsMax: 1,
     },
@@ -24,8 +24,8 @@ export const commands: ReadonlyMap<string, Command> = new Map([
   [
     'lock',
     {
-      summary: 'Take the reboot lock for this machine, or for another one',
-      description: 'It succeeds as well when the machine holds the lock already.',
+      summary: 'Acquire the reboot lock for this machine, or for another one',
+      description: 'Also succeeds if the machine already holds the lock.',
       words: '[MACHINE-ID]',
       wordsMax: 1,
     },
@@ -33,10 +33,10 @@ export const commands: ReadonlyMap<string, Command> = new Map([
   [
     'reboot',
     {
-      summary: 'Take the reboot lock, and reboot this machine',
+      summary: 'Acquire the reboot lock and reboot this machine',
       description:
-        'The lock stays taken: release it with "locksmithctl unlock" when the machine is back. It is given\n' +
-        'back at once when the reboot cannot begin.',
+        'The lock stays held: release it with "locksmithctl unlock" when the machine is back. If the reboot\n' +
+        'cannot be started, the lock is released immediately.',
       words: '',
       wordsMax: 0,
     },
@@ -44,9 +44,9 @@ export const commands: ReadonlyMap<string, Command> = new Map([
   [
     'send-need-reboot',
     {
-      summary: 'Announce that an update of this machine waits for a reboot',
+      summary: 'Signal that this machine needs a reboot to finish an update',
       description:
-        'locksmithd then reboots the machine by its strategy, as after an update. To call it off:\n' +
+        'locksmithd then reboots the machine according to its strategy. To cancel the reboot:\n' +
         'update_engine_client -reset_status',
       words: '',
       wordsMax: 0,
@@ -56,7 +56,7 @@ export const commands: ReadonlyMap<string, Command> = new Map([
     'set-max',
     {
       summary: 'Set how many machines may hold the reboot lock at a time',
-      description: 'Machines that hold the lock keep it. With 0 no other machine gets it.',
+      description: 'Machines that hold the lock keep it. With 0, no other machine can acquire it.',
       words: 'NUMBER',
       // It has an answer of its own for them.
       wordsMax: Infinity,
@@ -65,8 +65,8 @@ export const commands: ReadonlyMap<string, Command> = new Map([
   [
     'status',
     {
-      summary: 'Print free places of the reboot lock, and the machines that hold it',
-      description: 'Since when and why a machine holds the lock goes to stderr.',
+      summary: 'Print the number of free reboot slots, and the machines that hold the lock',
+      description: 'How long and why each machine has held the lock is printed to stderr.',
       words: '',
       wordsMax: 0,
     },

@@ -85,7 +85,7 @@ export async function reboot(context: Context): Promise<number> {
   const problem = signal.aborted
     ? 'interrupted'
     : await runProgram(['systemctl', 'reboot']).then(
-        (code) => (code === 0 ? undefined : `systemctl reboot ended with ${code}`),
+        (code) => (code === 0 ? undefined : `systemctl reboot exited with ${code}`),
         errorMessage,
       );
   if (problem === undefined) return 0;
@@ -95,7 +95,7 @@ export async function reboot(context: Context): Promise<number> {
   const [kept] = await Promise.allSettled([context.lock.unlock(id)]);
   stderr(
     kept.status === 'fulfilled'
-      ? 'The lock is given back.\n'
+      ? 'The lock was released.\n'
       : `This machine still holds the lock: ${errorMessage(kept.reason)}\n`,
   );
   return 1;
@@ -112,7 +112,7 @@ async function take(
     stderr(`Error locking: semaphore is at ${locked.available}\n`);
     return undefined;
   }
-  if (locked.kind === 'held') stderr(`${escapeControls(id)} holds the lock already.\n`);
+  if (locked.kind === 'held') stderr(`${escapeControls(id)} already holds the lock.\n`);
   return locked.kind;
 }
 

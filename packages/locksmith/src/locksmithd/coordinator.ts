@@ -22,7 +22,7 @@ export class Coordinator {
     const server = await listen(path).catch(async (error: unknown) => {
       if (systemErrorCode(error) !== 'EADDRINUSE') throw error;
       if (await answers(path)) {
-        const message = "unable to become 'update coordinator': another locksmithd runs";
+        const message = "unable to become 'update coordinator': another locksmithd is running";
         throw new LocksmithError('E_COORDINATOR', message);
       }
       rmSync(path);

@@ -41,7 +41,7 @@ export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Pr
       await updates.until(needsReboot, signal);
       onState('reboot-planned');
       if (!(await prepare(options, turn, signal))) {
-        logger.info('No update waits for a reboot any more.');
+        logger.info('A reboot is no longer needed.');
         continue;
       }
       isRebooting = true;

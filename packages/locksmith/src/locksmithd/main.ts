@@ -23,7 +23,7 @@ const machine: Machine = {
   async reboot() {
     const command = spawn('systemctl', ['reboot'], { stdio: 'inherit' });
     const code = await exitCodeOf(command, 'systemctl');
-    if (code !== 0) throw new Error(`systemctl reboot ended with ${code}`);
+    if (code !== 0) throw new Error(`systemctl reboot exited with ${code}`);
   },
 };
 

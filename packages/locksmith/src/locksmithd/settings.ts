@@ -37,7 +37,7 @@ export function readSettings(args: readonly string[], environment: Environment):
   if (options.has('version')) {
     return { kind: 'exit', code: 0, stdout: `locksmithd version ${version}\n`, stderr: '' };
   }
-  if (rest.length > 0) return refused(`locksmithd takes no commands: ${rest.join(' ')}`);
+  if (rest.length > 0) return refused(`locksmithd does not accept arguments: ${rest.join(' ')}`);
   const strategy = strategyOf(environment['REBOOT_STRATEGY'] || 'reboot');
   const inWindow = (part: string): string =>
     environment[`LOCKSMITHD_REBOOT_WINDOW_${part}`] || environment[`REBOOT_WINDOW_${part}`] || '';
@@ -59,12 +59,12 @@ function refused(problem: string): Reading {
 
 function usage(): string {
   const more = [
-    ['REBOOT_STRATEGY', 'reboot (default), etcd-lock to reboot under the lock, or off'],
-    ['REBOOT_WINDOW_START', 'when the machine may reboot: 14:00 or "Thu 23:00"'],
-    ['REBOOT_WINDOW_LENGTH', 'and for how long: 1h30m'],
+    ['REBOOT_STRATEGY', 'reboot (default), etcd-lock to acquire the reboot lock first, or off'],
+    ['REBOOT_WINDOW_START', 'start of the reboot window, such as 14:00 or "Thu 23:00"'],
+    ['REBOOT_WINDOW_LENGTH', 'length of the reboot window, such as 1h30m'],
   ] as const;
   return (
-    'NAME:\n\tlocksmithd - reboot this machine when an update waits for it\n\n' +
+    'NAME:\n\tlocksmithd - reboot this machine when an update requires it\n\n' +
     `VERSION:\n\t${version}\n\n` +
     `OPTIONS:\n${helpColumns('\t', optionRows('LOCKSMITHD'))}\n` +
     `VARIABLES:\n${helpColumns('\t', more)}`

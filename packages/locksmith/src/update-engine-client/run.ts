@@ -15,10 +15,10 @@ const flags = new Map(
 );
 
 const usage = `Usage of update_engine_client:
-  -status            print what an update of this node is doing
-  -reset_status      forget it: a reboot that waits for its turn is called off
-  -update            not on these nodes: run "corral upgrade" on the machine that runs the cluster
-  -check_for_update  the same
+  -status            print the update status of this node
+  -reset_status      reset the status, which cancels a pending reboot
+  -update            not supported: run "corral upgrade" on the machine that runs the cluster
+  -check_for_update  same as -update
 `;
 
 /** Gives the exit code. */
@@ -34,12 +34,12 @@ export function runUpdateEngineClient(args: readonly string[], io: Io): number {
   const { values, rest } = parsed.flags;
   const isAsked = (name: string): boolean => !['false', undefined].includes(values.get(name));
   if (rest.length > 0) {
-    io.stderr(`update_engine_client does not take: ${rest.join(' ')}\n${usage}`);
+    io.stderr(`update_engine_client got unexpected arguments: ${rest.join(' ')}\n${usage}`);
     return 2;
   }
   if (isAsked('update') || isAsked('check_for_update')) {
     io.stderr(
-      'No update service runs on this node. To give the nodes of a cluster another image, run ' +
+      'No update service runs on this node. To upgrade the nodes of a cluster, run ' +
         '"corral upgrade" on the machine that runs the cluster.\n',
     );
     return 1;

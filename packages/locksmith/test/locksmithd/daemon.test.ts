@@ -151,7 +151,7 @@ describe('a machine that runs locksmithd', () => {
 
     life.updates.change('UPDATE_STATUS_IDLE');
     await until(async () => expect(await holders()).toEqual([]));
-    expect(life.said()).toContain('No update waits for a reboot any more.');
+    expect(life.said()).toContain('A reboot is no longer needed.');
     life.updates.needReboot();
     await until(async () => expect(await holders()).toEqual(['own']));
     await life.end();

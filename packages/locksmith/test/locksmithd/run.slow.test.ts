@@ -115,7 +115,7 @@ describe('locksmithd ends', () => {
     ['-version', 0, /^locksmithd version 0\.6\.2\n$/],
     ['-help', 0, /^NAME:\n\tlocksmithd[^]*-group TEXT .*\[LOCKSMITHD_GROUP\][^]*REBOOT_STRATEGY/],
     ['-bogus', 2, /^flag provided but not defined: -bogus\n/],
-    ['status', 2, /^locksmithd takes no commands: status\n/],
+    ['status', 2, /^locksmithd does not accept arguments: status\n/],
   ])('with %s', async (word, code, output) => {
     const started = start({}, {}, word);
 
@@ -130,7 +130,7 @@ describe('locksmithd ends', () => {
 
     expect([await second.code, second.said().at(-1)]).toEqual([
       1,
-      "unable to become 'update coordinator': another locksmithd runs",
+      "unable to become 'update coordinator': another locksmithd is running",
     ]);
     const claim = Coordinator.claim(first.folder, 'reboot');
     await expect(claim).rejects.toMatchObject({ code: 'E_COORDINATOR' });

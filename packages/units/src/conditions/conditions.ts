@@ -54,7 +54,7 @@ function unmetOne(
 ): string | UnitError | undefined {
   const check = checks.get(name);
   if (check === undefined) {
-    const why = `${file}:${line}: ${key}= cannot be checked on a node of processes`;
+    const why = `${file}:${line}: ${key}= cannot be checked on a process node`;
     return new UnitError('E_UNIT_UNSUPPORTED', `${why}; use --runtime docker`);
   }
   const [, flags = '', text = ''] = /^([|!]*)\s*(.*)$/.exec(value) ?? [];
@@ -67,8 +67,8 @@ function unmetOne(
   if (holds !== isNegated) return undefined;
   const fact = check.says(subject, isNegated ? 'is' : 'is not');
   return isOurs
-    ? `${fact}: this part of the stack is not there yet`
-    : `${fact}, which ${key}= asks for (${file}:${line})`;
+    ? `${fact}: this component is not available on the node`
+    : `${fact}, so ${key}= is not met (${file}:${line})`;
 }
 
 /** True for a unit that comes with the node, and not from the user. */

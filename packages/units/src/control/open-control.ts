@@ -82,9 +82,9 @@ function wordOf({ runtime }: Lasting): string {
 function errorOf(path: string, error: unknown): UnitError {
   if (error instanceof CallError) return new UnitError(error.code as UnitErrorCode, error.message);
   const reason = {
-    EACCES: 'Access denied: only the user that runs the cluster manages the units of its nodes',
-    ECONNRESET: 'the node went down before it answered',
+    EACCES: 'Access denied: only the user that runs the cluster can manage the units of its nodes',
+    ECONNRESET: 'the node went down before it responded',
   }[systemErrorCode(error) ?? ''];
-  const unknown = `the units of this node are out of reach at ${path}: ${errorMessage(error)}`;
+  const unknown = `cannot reach the unit supervisor of this node at ${path}: ${errorMessage(error)}`;
   return new UnitError('E_UNIT_MANAGER', reason ?? unknown, { cause: error });
 }

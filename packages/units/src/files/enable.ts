@@ -36,7 +36,7 @@ export function enableUnit(
 ): EnableResult {
   const loaded = loadUnit(root, name);
   if (loaded.kind === 'masked') return { kind: 'skipped', reason: `${name} is masked` };
-  if (loaded.kind === 'not-found') return { kind: 'skipped', reason: `no unit ${name}` };
+  if (loaded.kind === 'not-found') return { kind: 'skipped', reason: `unit ${name} not found` };
   const { unit, path: source } = loaded;
   const folder = linkFolder(lasting);
   const wanted: string[] = [];

@@ -47,7 +47,7 @@ export function expandSpecifiers(text: string, values: SpecifierValues, where: s
     // Only letters and digits can be specifiers: "20%/1min" stays as it is.
     if (value === undefined && !/[A-Za-z0-9]/.test(letter)) return match;
     if (value === undefined) {
-      throw new UnitError('E_UNIT_FILE', `${where}: the specifier ${match} is not known`);
+      throw new UnitError('E_UNIT_FILE', `${where}: unknown specifier ${match}`);
     }
     return value;
   });

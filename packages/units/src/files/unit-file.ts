@@ -61,13 +61,13 @@ export function parseUnitFile(
     }
     line = [...before, line].join(' ').trim();
     if (line.startsWith('[')) {
-      if (!line.endsWith(']')) throw broken(file, start + 1, `"${line}" is no [Section]`);
+      if (!line.endsWith(']')) throw broken(file, start + 1, `"${line}" is not a valid [Section] header`);
       section = line.slice(1, -1);
       continue;
     }
     const equals = line.indexOf('=');
     if (section === '' || equals < 1) {
-      const why = section === '' ? 'no [Section] is before it' : 'it is no KEY=VALUE';
+      const why = section === '' ? 'it is outside any [Section]' : 'it is not KEY=VALUE';
       const message = `"${line}" is ignored: ${why}${perhapsContinued(found.at(-1))}`;
       onIgnored(`${file}:${start + 1}: ${message}`, { line: start + 1, message });
       continue;
@@ -82,7 +82,7 @@ export function parseUnitFile(
 export function perhapsContinued(before: Assignment | undefined): string {
   return before === undefined || !/^(Exec|Environment)/.test(before.key)
     ? ''
-    : '. Perhaps the line before it lacks its \\ at the end';
+    : '. The previous line may be missing a trailing \\';
 }
 
 /** An odd number of backslashes at the very end: the last one is not escaped itself. */

@@ -17,6 +17,6 @@ export function typeOf(name: string): string {
 /** Throws UnitError E_UNIT_NAME. A pattern would mean many units, and a path a file anywhere. */
 export function checkUnitName(text: string): void {
   if (isUnitName(text)) return;
-  const message = `${JSON.stringify(text)} is no name of a unit: NAME.service, for example`;
+  const message = `${JSON.stringify(text)} is not a valid unit name: use a name such as NAME.service`;
   throw new UnitError('E_UNIT_NAME', message);
 }

@@ -44,7 +44,7 @@ export function triggeredName(
   const where = `${set.file}:${set.line}`;
   const name = expand(set.value, where);
   if (isUnitName(name) && typeOf(name) !== type) return name;
-  const why = isUnitName(name) ? `a ${type} starts no other ${type}` : 'no name of a unit';
-  onIgnored(`${where}: ${key}=${set.value} is ignored: ${why}. It starts ${own}`);
+  const why = isUnitName(name) ? `a ${type} cannot start another ${type}` : 'not a valid unit name';
+  onIgnored(`${where}: ${key}=${set.value} is ignored: ${why}. It starts ${own} instead`);
   return own;
 }

@@ -73,7 +73,7 @@ function receive(opening: Opening, backlog: number): Promise<Handle> {
     // All messages have come; until it is gone, it has the socket, too.
     child.on('disconnect', () => {
       void exited.then(() => {
-        if (received === undefined) reject(new Error('no socket came'));
+        if (received === undefined) reject(new Error('the helper process did not return a socket'));
         else resolve(received);
       });
     });

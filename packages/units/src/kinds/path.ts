@@ -31,7 +31,7 @@ export function readPath(options: KindOptions): PassiveUnitFile {
     const path = expand(value, `${file}:${line}`);
     const event = events[key];
     if (event !== undefined && path.startsWith('/')) return { event, path };
-    onIgnored(`${file}:${line}: ${key}=${value} is ignored: a path begins with /`);
+    onIgnored(`${file}:${line}: ${key}=${value} is ignored: the path must be absolute`);
     return undefined;
   });
   if (paths.length === 0) {

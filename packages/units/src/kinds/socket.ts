@@ -30,12 +30,12 @@ type SocketAddress = { readonly where: string; readonly text: string } & (
 const listenOptions: Readonly<Record<string, string | undefined>> = {
   ListenStream: undefined,
   ListenDatagram: undefined,
-  ListenSequentialPacket: 'Corral opens no sockets of packets',
-  ListenFIFO: 'Corral opens no FIFOs',
-  ListenSpecial: 'plain processes have no devices of their own',
-  ListenNetlink: "the kernel's messages are for the machine, not for a node",
-  ListenMessageQueue: 'Corral opens no message queues',
-  ListenUSBFunction: 'plain processes have no devices of their own',
+  ListenSequentialPacket: 'Corral does not open sequential packet sockets',
+  ListenFIFO: 'Corral does not open FIFOs',
+  ListenSpecial: 'process nodes have no devices',
+  ListenNetlink: "netlink messages belong to the host's kernel, not to a node",
+  ListenMessageQueue: 'Corral does not open message queues',
+  ListenUSBFunction: 'process nodes have no devices',
 };
 
 type SocketOptions = {
@@ -58,14 +58,14 @@ export function readSocket(options: KindOptions): PassiveUnitFile {
   const read = (one: Assignment): SocketAddress => readAddress(one, expand(one.value));
   const addresses = readList(options, 'Socket', listenOptions, read);
   if (addresses.length === 0) {
-    const message = `${unit.name} listens to nothing: it needs ListenStream= or ListenDatagram=`;
+    const message = `${unit.name} has nothing to listen on: it needs ListenStream= or ListenDatagram=`;
     throw new UnitError('E_UNIT_FILE', message);
   }
   if (addresses.length > socketsMax) {
-    const message = `${unit.name} listens to ${addresses.length} addresses`;
+    const message = `${unit.name} listens on ${addresses.length} addresses`;
     throw new UnitError(
       'E_UNIT_UNSUPPORTED',
-      `${message}; on plain processes ${socketsMax} are possible`,
+      `${message}; process nodes support at most ${socketsMax}`,
     );
   }
   if (values.isSet('Accept', false, 'Socket')) {
@@ -101,22 +101,22 @@ function readAddress({ key, file, line }: Assignment, value: string): SocketAddr
   const text = `${key}=${value}`;
   if (value.startsWith('/')) {
     if (key === 'ListenStream') return { where, text, kind: 'unix', path: value };
-    throw refusal(where, key, value, 'Corral opens no Unix sockets for datagrams');
+    throw refusal(where, key, value, 'Corral does not open Unix datagram sockets');
   }
   if (value.startsWith('@')) {
-    throw refusal(where, key, value, 'abstract sockets are those of the machine, not of a node');
+    throw refusal(where, key, value, 'abstract sockets belong to the host, not to a node');
   }
   const [, host, digits = ''] = /^(?:(\[[0-9a-f:]+\]|[0-9.]+):)?(\d{1,5})$/i.exec(value) ?? [];
   const port = Number(digits);
   if (port < 1 || port > 65_535) {
-    const hint = 'it may be a port, ADDRESS:PORT or a path';
-    throw new UnitError('E_UNIT_FILE', `${where}: ${text} is no address: ${hint}`);
+    const hint = 'use a port, ADDRESS:PORT or a path';
+    throw new UnitError('E_UNIT_FILE', `${where}: ${text} is not a valid address: ${hint}`);
   }
   return { where, text, kind: key === 'ListenStream' ? 'tcp' : 'udp', host, port };
 }
 
 function refusal(where: string, key: string, value: string, why: string): UnitError {
-  const message = `${where}: ${key}=${value} is not possible on plain processes: ${why}`;
+  const message = `${where}: ${key}=${value} is not supported on process nodes: ${why}`;
   return new UnitError('E_UNIT_UNSUPPORTED', message);
 }
 
@@ -139,7 +139,7 @@ class SocketEvents implements PolledEvents {
   async open(): Promise<void> {
     const { triggered } = this.#parts;
     if (triggered.activity.isUp) {
-      throw new Error(`${triggered.name} is up already, and cannot get the sockets: stop it first`);
+      throw new Error(`${triggered.name} is already running and cannot receive the sockets: stop it first`);
     }
     const opened = await Promise.allSettled(
       this.#options.addresses.map((address) => this.#open(address)),
@@ -212,7 +212,7 @@ class SocketEvents implements PolledEvents {
 function reasonOf(code: string): string {
   switch (code) {
     case 'EADDRINUSE':
-      return 'another program listens there';
+      return 'the address is already in use';
     case 'EACCES':
       return 'only root may use ports below 1024';
     default:

@@ -46,7 +46,7 @@ export function readTimer(options: KindOptions): PassiveUnitFile {
     const elapse = readElapse(one);
     const wanted = one.key === 'OnCalendar' ? 'daily or Mon..Fri 8:00' : '5 or 1min 30s';
     if (elapse === undefined) {
-      const what = `${one.key}=${one.value} is ignored: it may be a time such as ${wanted}`;
+      const what = `${one.key}=${one.value} is ignored: expected a time such as ${wanted}`;
       onIgnored(`${one.file}:${one.line}: ${what}`);
     }
     return elapse;
@@ -163,7 +163,7 @@ class TimerWatch implements Watch {
     }
     const counted = elapses.some(({ base }) => base.startsWith('unit-'));
     if (counted || remainsAfterElapse) {
-      const reason = counted ? `counts from the first start of ${triggered.name}` : undefined;
+      const reason = counted ? `relative to the first start of ${triggered.name}` : undefined;
       state.set('active', 'elapsed', { reason });
       return;
     }

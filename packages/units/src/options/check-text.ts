@@ -50,7 +50,7 @@ export function checkUnitText(name: string, text: string, isWhole: boolean): rea
   } catch (error) {
     if (!(error instanceof UnitError)) throw error;
     const { line, why } = error.details as { readonly line: number; readonly why: string };
-    const hint = 'systemd refuses the whole unit';
+    const hint = 'systemd rejects the whole unit';
     return [{ kind: 'line', line, part: '', message: why, hint }];
   }
   const type = typeOf(name);
@@ -98,7 +98,7 @@ function flawsOf(one: Assignment, sections: Sections): readonly UnitFlaw[] {
   ];
   if (isCheck(section, key)) {
     if (isKnownCheck(key.replace(/^(Condition|Assert)/, ''))) return [];
-    return flaw(`${key}= is ignored: systemd has no such check`);
+    return flaw(`${key}= is ignored: systemd has no such condition`);
   }
   if (!isKnown(one, sections)) {
     const place = placeOfOption(key, sections);
@@ -142,16 +142,16 @@ function commandFlaws({ key, value, line }: Assignment): readonly UnitFlaw[] {
   if (value === '' || /^[/%]/.test(program)) return shellSyntax(key, line, words);
   const flaw = { kind: 'command', line, part: first } as const;
   if (program === '') {
-    const message = `${key}= names no program`;
-    return [{ ...flaw, message, hint: `leave out the blank behind "${first}"` }];
+    const message = `${key}= does not specify a program`;
+    return [{ ...flaw, message, hint: `remove the space after "${first}"` }];
   }
-  const message = `${key}= does not begin with the full path of a program, as CoreOS wants it`;
+  const message = `${key}= does not start with an absolute path, which CoreOS requires`;
   const isName = /^[\w.-]+$/.test(program);
   const hint = program.startsWith('$')
-    ? 'a variable cannot name the program: start /bin/sh -c'
+    ? 'the program cannot be a variable: use /bin/sh -c'
     : isName
-      ? `write /usr/bin/${program}, if it is there`
-      : 'begin with "/"';
+      ? `write /usr/bin/${program}, if it is installed there`
+      : 'start the path with "/"';
   return [{ ...flaw, message, hint }];
 }
 
@@ -164,13 +164,13 @@ function shellSyntax(key: string, line: number, words: readonly string[]): reado
   );
   if (found === undefined || words.some((word) => shell.test(word))) return [];
   const part = found.split(/\s/, 1)[0] ?? '';
-  const message = `systemd starts no shell: the program gets "${found}" as it is`;
+  const message = `systemd does not use a shell: "${found}" is passed to the program literally`;
   return [{ kind: 'command', line, part, message, hint: `write ${key}=/bin/sh -c '...'` }];
 }
 
 function openQuote(key: string, line: number): UnitFlaw {
   const message = `a quote in ${key}= is never closed`;
-  const hint = 'a value ends with its line, unless that ends with a backslash';
+  const hint = 'to continue a value on the next line, end the line with a backslash';
   return { kind: 'command', line, part: '', message, hint };
 }
 
@@ -179,8 +179,8 @@ function environmentFlaws({ key, value, line }: Assignment): readonly UnitFlaw[]
   if (words === undefined) return [openQuote(key, line)];
   const bad = words.find((word) => !/^([A-Za-z_]\w*=|%)/.test(word));
   if (bad === undefined) return [];
-  const message = `"${bad}" in Environment= is ignored: it is no NAME=VALUE`;
-  const hint = 'a value with blanks needs quotes around all of it: "NAME=a b"';
+  const message = `"${bad}" in Environment= is ignored: it is not NAME=VALUE`;
+  const hint = 'quote the whole assignment if the value contains spaces: "NAME=a b"';
   return [{ kind: 'value', line, part: bad.split('=', 1)[0] ?? '', message, hint }];
 }
 
@@ -214,7 +214,7 @@ function timesOf(assignments: readonly Assignment[]): readonly UnitFlaw[] {
     const isCalendar = key === 'OnCalendar';
     if (!isCalendar && !/^On\w+Sec$/.test(key)) return [];
     if ((isCalendar ? parseCalendar(value) : parseTimeSpan(value)) !== undefined) return [];
-    const message = `${key}=${value} is ignored: it is no time that systemd knows`;
+    const message = `${key}=${value} is ignored: it is not a valid systemd time`;
     const hint = `write a time such as ${isCalendar ? 'daily or Mon..Fri 8:00' : '5 or 1min 30s'}`;
     return [{ kind: 'value', line, part: value, message, hint }];
   });
@@ -226,15 +226,15 @@ function missing(unit: Unit, text: string): readonly UnitFlaw[] {
   const type = unit.get('Service', 'Type');
   const second = starts[1];
   if (second !== undefined && type !== 'oneshot') {
-    const message = 'systemd refuses a second ExecStart=, but for Type=oneshot';
-    const hint = 'write ExecStartPre= for what comes first, or Type=oneshot';
+    const message = 'systemd allows a second ExecStart= only with Type=oneshot';
+    const hint = 'use ExecStartPre= for the earlier commands, or set Type=oneshot';
     return [{ kind: 'command', line: second.line, part: second.key, message, hint }];
   }
   const isOther = unit.get('Unit', 'SuccessAction') !== undefined;
   const stops = unit.list('Service', 'ExecStop');
   if (starts.length > 0 || isOther || (type === 'oneshot' && stops.length > 0)) return [];
   const header = text.split(/\r?\n/).findIndex((line) => line.trim() === '[Service]');
-  const message = 'this service has no ExecStart=: systemd refuses it';
+  const message = 'this service has no ExecStart=, so systemd rejects it';
   return [{ kind: 'command', line: Math.max(0, header) + 1, part: '', message }];
 }
 
@@ -244,7 +244,7 @@ function misnamed(unit: Unit): readonly UnitFlaw[] {
   if (where === undefined || /[%$]/.test(where.value)) return [];
   const name = `${escapePath(where.value)}.mount`;
   if (name === unit.name) return [];
-  const message = `systemd refuses the unit: one for ${where.value} is called ${name}`;
+  const message = `systemd rejects this unit: the mount unit for ${where.value} must be named ${name}`;
   return [{ kind: 'value', line: where.line, part: where.value, message }];
 }
 

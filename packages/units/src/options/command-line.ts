@@ -89,7 +89,7 @@ function readCommand(words: readonly Word[], text: string, where: string): ExecL
   }
   const argv0 = prefix.includes('@') ? rest.shift() : undefined;
   if (prefix.includes('@') && argv0 === undefined) {
-    throw new UnitError('E_UNIT_FILE', `${where}: "@" needs a second word, the process's name`);
+    throw new UnitError('E_UNIT_FILE', `${where}: "@" needs a second argument, the process name`);
   }
   const flags = { ignoreFailure: prefix.includes('-'), expands: !prefix.includes(':') };
   return { ...flags, path, argv0, words: rest };

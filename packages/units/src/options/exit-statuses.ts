@@ -81,7 +81,7 @@ export function readStatuses(values: OptionValues, key: string): ReadonlySet<str
     words.flatMap((word) => {
       const status = parseStatus(word);
       if (status !== undefined) return [status];
-      values.warn(key, `has "${word}", which is ignored: no exit code and no signal`);
+      values.warn(key, `has "${word}", which is ignored: it is not an exit code or a signal`);
       return [];
     }),
   );

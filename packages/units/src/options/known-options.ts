@@ -44,7 +44,7 @@ export function ignoredOptions(unit: Unit): readonly string[] {
     } else if (!isCheck(section, key)) {
       warnings.push(`${where}: ${unknownOption(one, unit.assignments[index - 1], sections)}`);
     } else if (!isKnownCheck(key.replace(/^(Condition|Assert)/, ''))) {
-      warnings.push(`${where}: ${key}= is ignored: systemd has no such check`);
+      warnings.push(`${where}: ${key}= is ignored: systemd has no such condition`);
     }
   });
   return warnings;
@@ -71,8 +71,8 @@ export function isCheck(section: string, key: string): boolean {
 
 export function unknownSection(section: string, type: string, sections: Sections): string {
   const meant = Object.keys(sections).find((one) => bare(one) === bare(section));
-  const hint = meant === undefined ? `a ${type} has no such section` : `[${meant}] is meant`;
-  return `[${section}] is ignored with all that it says: ${hint}`;
+  const hint = meant === undefined ? `a ${type} has no such section` : `it should be [${meant}]`;
+  return `[${section}] and all its options are ignored: ${hint}`;
 }
 
 function unknownOption(
@@ -81,10 +81,10 @@ function unknownOption(
   sections: Sections,
 ): string {
   const option = `${key}= in [${section}] is ignored`;
-  if (ignored.has(key)) return `${option}: plain processes cannot imitate it`;
-  if (actions.has(key)) return `${option}: a unit does not end its node`;
+  if (ignored.has(key)) return `${option}: process nodes do not support it`;
+  if (actions.has(key)) return `${option}: a unit cannot shut down or reboot a process node this way`;
   if (!/^[A-Za-z]+$/.test(key))
-    return `"${key}=${value}" is ignored: no option${perhapsContinued(before)}`;
+    return `"${key}=${value}" is ignored: it is not an option${perhapsContinued(before)}`;
   return `${option}: ${placeOfOption(key, sections) ?? 'there is no such option here'}`;
 }
 
@@ -92,10 +92,10 @@ function unknownOption(
 export function placeOfOption(key: string, sections: Sections): string | undefined {
   const all = Object.entries(sections);
   const other = all.find(([, options]) => options.has(key))?.[0];
-  if (other !== undefined) return `it belongs into [${other}]`;
+  if (other !== undefined) return `it belongs in [${other}]`;
   const meant = byBareName.get(bare(key));
   const isThere = meant !== undefined && all.some(([, options]) => options.has(meant));
-  return isThere ? `${meant}= is meant` : undefined;
+  return isThere ? `it should be ${meant}=` : undefined;
 }
 
 /** Without capitals and a plural. */
@@ -118,7 +118,7 @@ export function ignoredNames({
     .split(/\s+/)
     .filter((name) => !name.includes('%') && !isUnitName(name))
     .map((name) => {
-      const hint = name.includes(',') ? 'Names are separated by blanks' : 'It lacks its type';
-      return { name, message: `"${name}" in ${key}= is ignored: no name of a unit. ${hint}` };
+      const hint = name.includes(',') ? 'Separate names with spaces' : 'The unit type is missing';
+      return { name, message: `"${name}" in ${key}= is ignored: it is not a valid unit name. ${hint}` };
     });
 }

@@ -94,7 +94,7 @@ export class OptionValues {
       for (const one of [...this.#unit.list(section, key)].reverse()) {
         const parsed = parse(one.value);
         if (parsed !== undefined) return parsed;
-        this.#tell(one, `${key}=${one.value} is ignored: it may be ${wanted}`);
+        this.#tell(one, `${key}=${one.value} is ignored: expected ${wanted}`);
       }
     }
     return undefined;

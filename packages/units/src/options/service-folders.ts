@@ -40,7 +40,7 @@ export function readFolders(unit: Unit, values: OptionValues): readonly ServiceF
     const isUsers = key !== 'ConfigurationDirectory';
     return unit.names('Service', key).flatMap((name): ServiceFolder[] => {
       if (isBelow(name)) return [{ path: `${base}/${name}`, variable, mode, goes, isUsers }];
-      values.warn(key, `is ignored: "${name}" is no path below ${base}`);
+      values.warn(key, `is ignored: "${name}" is not a path under ${base}`);
       return [];
     });
   });
@@ -64,7 +64,7 @@ export function makeFolders(
       chmodSync(place, mode);
       if (account !== undefined && isUsers) give(place, account);
     } catch (cause) {
-      throw new CannotRun(variable, `${path} cannot be made: ${errorMessage(cause)}`, { cause });
+      throw new CannotRun(variable, `${path} cannot be created: ${errorMessage(cause)}`, { cause });
     }
   }
 }

@@ -67,7 +67,7 @@ function readLimit(key: string, limit: Limit, values: OptionValues): string | un
   const [soft = 0, hard = soft] = found;
   const most = hardLimit(limit.title);
   if (hard > most || soft > most) {
-    values.warn(key, `is lowered to ${most}: whoever runs the node may have no more`);
+    values.warn(key, `is lowered to ${most}: that is the limit of the user who runs the node`);
   }
   const show = (amount: number): string =>
     Math.min(amount, most) === Infinity ? 'unlimited' : String(Math.min(amount, most));

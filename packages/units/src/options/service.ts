@@ -169,8 +169,8 @@ function readCommand({ key, value, file, line }: Assignment): readonly ExecLine[
   try {
     splitWords(value);
   } catch (cause) {
-    const why = 'a value ends with its line, unless that ends with \\';
-    const message = `${where}: a quote in ${key}= stays open (${why}): ${value}`;
+    const why = 'to continue a value on the next line, end the line with \\';
+    const message = `${where}: a quote in ${key}= is never closed (${why}): ${value}`;
     throw new UnitError('E_UNIT_FILE', message, { cause });
   }
   return parseExecLine(value, where);

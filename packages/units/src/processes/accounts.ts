@@ -70,5 +70,5 @@ function isNumber(text: string): boolean {
 function unknown(option: 'User' | 'Group', name: string): CannotRun {
   const [what, code] = option === 'User' ? (['USER', 217] as const) : (['GROUP', 216] as const);
   const cure = 'Add it to the cloud-config, under users';
-  return new CannotRun(what, `${option}=${name} is not on this node (${code}/${what}). ${cure}`);
+  return new CannotRun(what, `${option}=${name} does not exist on this node (${code}/${what}). ${cure}`);
 }

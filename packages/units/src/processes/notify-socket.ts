@@ -12,7 +12,7 @@ const perl = ['/usr/bin/perl', '/bin/perl'].find((path) => existsSync(path));
 /** Why there can be no such sockets on this machine. */
 export const notifyProblem =
   perl === undefined
-    ? 'programs of a unit cannot tell how they are, since node has no datagram sockets and this machine ' +
+    ? 'services cannot send notifications, because Node.js has no Unix datagram sockets and this machine has ' +
       'no /usr/bin/perl; install perl'
     : undefined;
 

@@ -30,7 +30,7 @@ export function surroundingsOf({ env, stdout, stderr }: NodeJS.Process): Surroun
 }
 
 export const noNode =
-  'this program manages the units of nodes that are plain processes; here is none';
+  'this program works only inside a Corral process node';
 
 type Option = {
   readonly type: 'string' | 'boolean';

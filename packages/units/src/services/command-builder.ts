@@ -150,8 +150,8 @@ export class CommandBuilder {
     const environment = mapping.mapEnvironment(given, workingDirectory);
     const executable = mapping.resolveExecutable(path);
     if (executable === undefined) {
-      const why = `there is no ${path} on the node or on the host`;
-      throw new CannotRun('EXEC', `${why}. Install it, or put it below the node's root`);
+      const why = `${path} does not exist on the node or on the host`;
+      throw new CannotRun('EXEC', `${why}. Install it, or put it under the node's root`);
     }
     const unmapped = this.#words(line, environment);
     const passed = mapping.passOn?.(environment, path) ?? environment;
@@ -250,8 +250,8 @@ export class CommandBuilder {
       const place = resolveBelow(root, path);
       if (!isThere(place) && isOptional) continue;
       if (!isThere(place)) {
-        const why = `${this.#options.name}: EnvironmentFile=${path} is not there`;
-        throw new UnitError('E_UNIT_START', `${why}. Make it, or write -${path} if it is optional`);
+        const why = `${this.#options.name}: EnvironmentFile=${path} does not exist`;
+        throw new UnitError('E_UNIT_START', `${why}. Create it, or write -${path} if it is optional`);
       }
       for (const [name, value] of parseEnvironmentFile(readText(place, path))) {
         environment[name] = value;
@@ -277,8 +277,8 @@ export class CommandBuilder {
     const place = resolveBelow(root, path === '~' ? home : path);
     if (isThere(place)) return place;
     if (isOptional || path === '~') return root;
-    const why = `WorkingDirectory=${path} is not there`;
-    throw new CannotRun('CHDIR', `${why}. Make it, or write -${path} if it is optional`);
+    const why = `WorkingDirectory=${path} does not exist`;
+    throw new CannotRun('CHDIR', `${why}. Create it, or write -${path} if it is optional`);
   }
 
   /** Fills in %-specifiers. */

@@ -24,8 +24,8 @@ export class ProtocolBroken extends UnitError {
 /** "exited with 1", and why that could not be otherwise where it is known. */
 export function describeExit({ code, signal, problem, refusal }: ProcessExit): string {
   if (problem !== undefined) return `cannot be run: ${problem}`;
-  if (code === null && signal === null) return 'ended, and nobody was told how';
-  const how = signal === null ? `exited with ${code}` : `ended by ${signal}`;
+  if (code === null && signal === null) return 'exited with an unknown status';
+  const how = signal === null ? `exited with ${code}` : `killed by ${signal}`;
   return refusal === undefined ? how : `${how} (${refusal})`;
 }
 

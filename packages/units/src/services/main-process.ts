@@ -151,7 +151,7 @@ export class MainProcess {
       if (found !== undefined) return found;
       const { isEmpty } = processes;
       if (isEmpty && wasEmpty)
-        throw new ProtocolBroken(`it has ended, and PIDFile=${path} did not come`);
+        throw new ProtocolBroken(`it exited without creating PIDFile=${path}`);
       wasEmpty = isEmpty;
       await clock.sleep(pidFilePollMs, { signal });
     }

@@ -177,7 +177,7 @@ export class RunningService {
     } catch (error) {
       const { code, problem } = error instanceof CommandFailed ? error.exit : { code: null };
       if (code === null || problem !== undefined || code > 254) throw error;
-      return `${errorMessage(error)}, which ExecCondition= takes for a no`;
+      return `${errorMessage(error)}, so ExecCondition= is not met`;
     }
   }
 
@@ -215,8 +215,8 @@ export class RunningService {
     const { service, clock, journal, name } = this.#options;
     if (!this.#wanted || this.#processes.main === undefined || this.#cause !== undefined) return;
     const limit = result === 'watchdog' ? service.watchdogMs : service.runtimeMsMax;
-    const what = result === 'watchdog' ? 'said nothing for' : 'ran for';
-    this.#cause = { result, how: `${what} ${limit} ms, and was ended` };
+    const what = result === 'watchdog' ? 'sent no watchdog ping for' : 'ran for';
+    this.#cause = { result, how: `${what} ${limit} ms and was killed` };
     journal.warn(
       `${name}: ${result === 'watchdog' ? 'Watchdog timeout' : 'Service reached runtime time limit'}.`,
     );
@@ -260,7 +260,7 @@ export class RunningService {
     }
     if (this.#hadToKill) {
       journal.warn(`${name}: Failed with result 'timeout'.`);
-      const reason = 'it did not end in its time (TimeoutStopSec=), and was killed';
+      const reason = 'it did not stop within TimeoutStopSec= and was killed';
       this.state.set('failed', 'failed', { result: 'timeout', reason });
     } else this.state.set('inactive', 'dead', { reason: undefined });
   }
@@ -330,7 +330,7 @@ export class RunningService {
     if (!this.#isWanted()) return;
     const { service, logger, journal, name } = this.#options;
     const { result, how } = this.#cause ?? { result: undefined, how: describeExit(exit) };
-    logger.info('service ended', { unit: name, how });
+    logger.info('service exited', { unit: name, how });
     const clean = result === undefined && isCleanExit(exit, service);
     if (clean && service.remainAfterExit) {
       this.state.set('active', 'exited');
@@ -362,7 +362,7 @@ export class RunningService {
       })
       .catch(() => undefined);
     if (again) {
-      const reason = `${how ?? 'it ended'}; restarts in ${service.restartMs} ms`;
+      const reason = `${how ?? 'it exited'}; restarts in ${service.restartMs} ms`;
       this.state.set('activating', 'auto-restart', { result, reason });
       this.#restartLater();
     } else if (result === 'success' || result === 'exec-condition') {
@@ -389,7 +389,7 @@ export class RunningService {
       this.#hadToKill ||= isLate;
       if (isStop) this.state.set('deactivating', 'stop-sigkill');
     });
-    if (!isGone) this.#options.logger.warn('processes are left', { unit: this.#options.name });
+    if (!isGone) this.#options.logger.warn('some processes are still running', { unit: this.#options.name });
   }
 
   /** A call, since a stop may come while a start waits. */

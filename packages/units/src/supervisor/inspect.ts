@@ -46,12 +46,12 @@ export type InspectContext = CheckContext & { isOwnServer(path: string): boolean
 
 /** The types of units that plain processes cannot have, with the reason. */
 const foreignKinds: ReadonlyMap<string, string> = new Map([
-  ['mount', 'plain processes cannot mount file systems; use --runtime docker'],
-  ['automount', 'plain processes cannot mount file systems; use --runtime docker'],
-  ['swap', 'plain processes use the swap space of the machine, which a node cannot change'],
-  ['slice', 'plain processes have no control groups; use --runtime docker'],
-  ['scope', 'only programs make scopes, and plain processes have no control groups'],
-  ['device', 'plain processes have no devices of their own'],
+  ['mount', 'process nodes cannot mount file systems; use --runtime docker'],
+  ['automount', 'process nodes cannot mount file systems; use --runtime docker'],
+  ['swap', 'process nodes use the swap space of the host and cannot change it'],
+  ['slice', 'process nodes have no control groups; use --runtime docker'],
+  ['scope', 'scopes are created only by programs, and process nodes have no control groups'],
+  ['device', 'process nodes have no devices'],
 ]);
 
 /** Never throws for what a unit file says. */
@@ -63,7 +63,7 @@ export function inspectUnit(name: string, context: InspectContext): Inspected {
     if (loaded.kind === 'not-found' && name.endsWith('.target')) return { kind: 'stand-in' };
     if (loaded.kind === 'masked') return { kind: 'skipped', reason: 'it is masked' };
     if (loaded.kind === 'not-found') {
-      return { kind: 'not-found', reason: `no unit ${name} on this node` };
+      return { kind: 'not-found', reason: `unit ${name} not found on this node` };
     }
     return inspectLoaded(loaded.unit, context);
   } catch (error) {
@@ -75,11 +75,11 @@ export function inspectUnit(name: string, context: InspectContext): Inspected {
 /** Why no unit of this name can run here, whatever its file says. */
 function foreignName(name: string): string | undefined {
   if (/^docker(-[a-z]+)?\.(service|socket)$/.test(name)) {
-    return 'plain processes have no Docker engine of their own; use --runtime docker';
+    return 'process nodes have no Docker daemon; use --runtime docker';
   }
   const type = typeOf(name);
   if (type === 'service' || passiveKinds.has(type)) return undefined;
-  return foreignKinds.get(type) ?? `the embedded supervisor runs no ${type} units`;
+  return foreignKinds.get(type) ?? `the embedded supervisor does not run ${type} units`;
 }
 
 /** How a unit is loaded, whatever its conditions say. Never throws for what a unit file says. */
@@ -137,8 +137,8 @@ function unfit(unit: Unit, read: Definition, context: InspectContext): string | 
     ({ path, ignoreFailure }) => /\/(docker|rkt)$/.test(path) && !ignoreFailure,
   );
   if (container !== undefined) {
-    const reason = `it runs ${container.path}, and plain processes have no container engine`;
-    return `${reason} of their own; use --runtime docker${placeOf(unit, container.path)}`;
+    const reason = `it runs ${container.path}, but process nodes have no container engine`;
+    return `${reason}; use --runtime docker${placeOf(unit, container.path)}`;
   }
   if (service.type !== 'notify' || context.isOwnServer(service.execStart[0]?.path ?? '')) {
     return undefined;

@@ -40,7 +40,7 @@ export function judgeStart(
   }
   const missing = relations.Requisite.find((other) => !others.isThere(other));
   if (missing !== undefined) {
-    const reason = `${missing} is not up, which Requisite= asks for`;
+    const reason = `${missing} is not active, but Requisite= requires it`;
     return { kind: 'failed', reason, result: 'dependency' };
   }
   const triggers = found.kind === 'passive' ? found.file.triggers : undefined;

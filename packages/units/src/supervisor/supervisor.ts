@@ -176,7 +176,7 @@ export class Supervisor {
     }
     for (const { name, result } of jobs.values()) {
       if (result === undefined)
-        this.#options.logger.warn('starts on behind the boot', { unit: name });
+        this.#options.logger.warn('unit is still starting; the boot continues without it', { unit: name });
     }
   }
 

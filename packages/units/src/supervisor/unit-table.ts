@@ -130,7 +130,7 @@ export class UnitTable {
       states.set(name, { name, ...refusal, pid: undefined });
     }
     for (const [name, before] of waiting) {
-      const reason = `waits for ${before.join(' ')}`;
+      const reason = `waiting for ${before.join(' ')}`;
       states.set(name, { name, state: 'inactive', reason, pid: undefined });
     }
     return [...states.values()].map((state) => {

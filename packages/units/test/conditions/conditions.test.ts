@@ -16,11 +16,11 @@ it('ConditionFirstBoot= holds at the first boot of a node, and at no other', asy
 
   await boot();
   expect(node.reasonOf('a.service')).toBeUndefined();
-  expect(node.reasonOf('b.service')).toMatch(/^this is the first boot of the node, which/);
+  expect(node.reasonOf('b.service')).toMatch(/^this is the first boot of the node, so ConditionFirstBoot= is not met/);
   await node.supervisor.stopAll();
   await boot();
 
-  expect(node.reasonOf('a.service')).toMatch(/^this is not the first boot of the node, which/);
+  expect(node.reasonOf('a.service')).toMatch(/^this is not the first boot of the node, so ConditionFirstBoot= is not met/);
   expect(node.reasonOf('b.service')).toBeUndefined();
 });
 
@@ -84,7 +84,7 @@ it.each(['ConditionNeedsUpdate=/etc', 'ConditionNeedsUpdate=!/etc', 'AssertCrede
     await using node = world(line);
 
     expect(await node.supervisor.start('a.service')).toBe('skipped');
-    expect(node.reasonOf('a.service')).toMatch(/cannot be checked on a node of processes/);
+    expect(node.reasonOf('a.service')).toMatch(/cannot be checked on a process node/);
   },
 );
 

@@ -76,7 +76,7 @@ describe('a program of a node', () => {
 
     await expect(units.states()).rejects.toMatchObject({
       code: 'E_UNIT_MANAGER',
-      message: expect.stringContaining('out of reach') as string,
+      message: expect.stringContaining('cannot reach the unit supervisor') as string,
     });
     expect(units.onChange(() => undefined)).not.toThrow();
   });
@@ -104,7 +104,7 @@ describe('a program of a node', () => {
     ['no words', 'start', {}, 'needs a text as "unit" to start, and got null'],
     ['no text', 'start', { unit: ['a.service'] }, 'needs a text as "unit"'],
     ['no number', 'read-log', { unit: 'a.service', from: 0.5 }, 'needs a whole number as "from"'],
-    ['a path', 'read-log', { unit: '../a.service', from: 0 }, 'is no name of a unit'],
+    ['a path', 'read-log', { unit: '../a.service', from: 0 }, 'is not a valid unit name'],
   ])('that sends %s is told so', async (_what, method, params, message) => {
     await using node = await served();
 

@@ -190,7 +190,7 @@ describe('enabling a unit', () => {
       reason: 'm.service is masked',
     });
     expect(enableUnit(node.path, 'n.service', { runtime: false })).toMatchObject({
-      reason: 'no unit n.service',
+      reason: 'unit n.service not found',
     });
     expect(lstatSync(join(node.path, 'etc/systemd/system')).isDirectory()).toBe(true);
   });

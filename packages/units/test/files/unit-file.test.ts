@@ -26,17 +26,17 @@ describe('a unit file', () => {
   });
 
   it.each([
-    ['x=1\n[A]\ny=1', ['3 [A] y=1'], 'a.service:1: "x=1" is ignored: no [Section] is before it'],
+    ['x=1\n[A]\ny=1', ['3 [A] y=1'], 'a.service:1: "x=1" is ignored: it is outside any [Section]'],
     [
       '[A]\n\nnonsense\ny=1',
       ['4 [A] y=1'],
-      'a.service:3: "nonsense" is ignored: it is no KEY=VALUE',
+      'a.service:3: "nonsense" is ignored: it is not KEY=VALUE',
     ],
-    ['[A]\n=1', [], 'a.service:2: "=1" is ignored: it is no KEY=VALUE'],
+    ['[A]\n=1', [], 'a.service:2: "=1" is ignored: it is not KEY=VALUE'],
     [
       '[A]\nExecStart=/a\n  b c',
       ['2 [A] ExecStart=/a'],
-      'a.service:3: "b c" is ignored: it is no KEY=VALUE. Perhaps the line before it lacks its \\ at the end',
+      'a.service:3: "b c" is ignored: it is not KEY=VALUE. The previous line may be missing a trailing \\',
     ],
   ])('%j reads as %j, and says what it ignores: %s', (text, wanted, warning) => {
     const ignored: string[] = [];
@@ -50,7 +50,7 @@ describe('a unit file', () => {
     expect(() => parseUnitFile('[A] garbage\nx=1', 'a.service')).toThrow(
       expect.objectContaining({
         code: 'E_UNIT_FILE',
-        message: 'a.service:1: "[A] garbage" is no [Section]',
+        message: 'a.service:1: "[A] garbage" is not a valid [Section] header',
       }),
     );
   });

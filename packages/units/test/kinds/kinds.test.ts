@@ -101,12 +101,12 @@ it('an agent loads, starts and unloads a timer with its service', async () => {
 });
 
 it.each([
-  ['data.mount', 'plain processes cannot mount file systems; use --runtime docker'],
-  ['data.automount', 'plain processes cannot mount file systems; use --runtime docker'],
-  ['file.swap', 'plain processes use the swap space of the machine, which a node cannot change'],
-  ['web.slice', 'plain processes have no control groups; use --runtime docker'],
-  ['web.scope', 'only programs make scopes, and plain processes have no control groups'],
-  ['dev-sda.device', 'plain processes have no devices of their own'],
+  ['data.mount', 'process nodes cannot mount file systems; use --runtime docker'],
+  ['data.automount', 'process nodes cannot mount file systems; use --runtime docker'],
+  ['file.swap', 'process nodes use the swap space of the host and cannot change it'],
+  ['web.slice', 'process nodes have no control groups; use --runtime docker'],
+  ['web.scope', 'scopes are created only by programs, and process nodes have no control groups'],
+  ['dev-sda.device', 'process nodes have no devices'],
 ])('%s is skipped with the reason, and so is what needs it', async (name, reason) => {
   await using node = world({ 'a.service': `[Unit]\nRequires=${name}` });
 

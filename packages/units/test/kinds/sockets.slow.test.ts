@@ -115,7 +115,7 @@ describe('a socket unit', () => {
 
     expect(await node.supervisor.start('a.socket')).toBe('failed');
     expect(node.reasonOf('a.socket')).toBe(
-      `${line}3: ListenStream=${port + 1} cannot be opened: another program listens there`,
+      `${line}3: ListenStream=${port + 1} cannot be opened: the address is already in use`,
     );
     await expect(ask({ host: address, port })).rejects.toThrow('ECONNREFUSED');
 
@@ -147,16 +147,16 @@ it('is skipped with the line of a command, which would have to run beside the se
 });
 
 it.each([
-  ['ListenFIFO=/run/x', 'Corral opens no FIFOs'],
-  ['ListenNetlink=kobject-uevent 1', "the kernel's messages are for the machine, not for a node"],
-  ['ListenSequentialPacket=/run/x', 'Corral opens no sockets of packets'],
-  ['ListenDatagram=/run/x', 'Corral opens no Unix sockets for datagrams'],
-  ['ListenStream=@x', 'abstract sockets are those of the machine, not of a node'],
+  ['ListenFIFO=/run/x', 'Corral does not open FIFOs'],
+  ['ListenNetlink=kobject-uevent 1', "netlink messages belong to the host's kernel, not to a node"],
+  ['ListenSequentialPacket=/run/x', 'Corral does not open sequential packet sockets'],
+  ['ListenDatagram=/run/x', 'Corral does not open Unix datagram sockets'],
+  ['ListenStream=@x', 'abstract sockets belong to the host, not to a node'],
 ])('%s is skipped with its line and the reason', async (line, reason) => {
   await using node = world(line);
 
   expect(await node.supervisor.start('a.socket')).toBe('skipped');
   expect(node.reasonOf('a.socket')).toBe(
-    `/etc/systemd/system/a.socket:2: ${line} is not possible on plain processes: ${reason}`,
+    `/etc/systemd/system/a.socket:2: ${line} is not supported on process nodes: ${reason}`,
   );
 });

@@ -152,7 +152,7 @@ describe('a timer without a further time', () => {
     await node.supervisor.start('a.timer');
     await node.clock.advance(hour);
     expect(await node.stateOfTimer()).toBe('active elapsed');
-    expect(node.reasonOf('a.timer')).toBe('counts from the first start of a.service');
+    expect(node.reasonOf('a.timer')).toBe('relative to the first start of a.service');
 
     await node.supervisor.start('a.service');
     await node.clock.advance(45_000);
@@ -225,8 +225,8 @@ it('says with its line what does not count', async () => {
   expect(warnings).toEqual([
     `${file}:5: ExecStart= in [Timer] is ignored: there is no such option here`,
     `${file}:6: OnClander= in [Timer] is ignored: there is no such option here`,
-    `${file}:3: OnCalendar=dayly is ignored: it may be a time such as daily or Mon..Fri 8:00`,
-    `${file}:4: Unit=b.timer is ignored: a timer starts no other timer. It starts a.service`,
+    `${file}:3: OnCalendar=dayly is ignored: expected a time such as daily or Mon..Fri 8:00`,
+    `${file}:4: Unit=b.timer is ignored: a timer cannot start another timer It starts a.service`,
   ]);
 });
 

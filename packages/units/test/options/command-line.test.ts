@@ -52,7 +52,7 @@ describe('an Exec line', () => {
       'E_UNIT_UNSUPPORTED',
       'a:1: the prefix "!" is not supported by the embedded supervisor',
     ],
-    ['@/bin/a', 'E_UNIT_FILE', 'a:1: "@" needs a second word, the process\'s name'],
+    ['@/bin/a', 'E_UNIT_FILE', 'a:1: "@" needs a second argument, the process name'],
     ['/bin/a "x', 'E_UNIT_FILE', 'a:1: unbalanced " in: /bin/a "x'],
   ])('%s is refused', (text, code, message) => {
     expect(() => parseExecLine(text, 'a:1')).toThrow(expect.objectContaining({ code, message }));

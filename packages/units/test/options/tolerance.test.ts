@@ -17,27 +17,27 @@ describe('a unit runs, with a warning', () => {
     [
       'with a line that was to be the rest of the one before',
       '[Service]\nExecStart=/a\n  --level=2\n',
-      `${place}:3: "--level=2" is ignored: no option. Perhaps the line before it lacks its \\ at the end`,
+      `${place}:3: "--level=2" is ignored: it is not an option. The previous line may be missing a trailing \\`,
     ],
     [
       'with a section in small letters',
       '[unit]\nDescription=x\nAfter=b.service\n[Service]\nExecStart=/a\n',
-      `${place}:2: [unit] is ignored with all that it says: [Unit] is meant`,
+      `${place}:2: [unit] and all its options are ignored: it should be [Unit]`,
     ],
     [
       'with a section of another kind of unit',
       '[Service]\nExecStart=/a\n[Socket]\nListenStream=1\n',
-      `${place}:4: [Socket] is ignored with all that it says: a service has no such section`,
+      `${place}:4: [Socket] and all its options are ignored: a service has no such section`,
     ],
     [
       'with names of units between commas',
       '[Unit]\nRequires=b.service,c.service\n[Service]\nExecStart=/a\n',
-      `${place}:2: "b.service,c.service" in Requires= is ignored: no name of a unit. Names are separated by blanks`,
+      `${place}:2: "b.service,c.service" in Requires= is ignored: it is not a valid unit name. Separate names with spaces`,
     ],
     [
       'with a condition that systemd does not know',
       '[Unit]\nConditionMoonPhase=full\n[Service]\nExecStart=/a\n',
-      `${place}:2: ConditionMoonPhase= is ignored: systemd has no such check`,
+      `${place}:2: ConditionMoonPhase= is ignored: systemd has no such condition`,
     ],
   ])('%s', async (_title, text, warning) => {
     await using node = world(text);
@@ -63,7 +63,7 @@ describe('a condition', () => {
 
     expect(await node.supervisor.start('a.service')).toBe('skipped');
     expect(node.reasonOf('a.service')).toBe(
-      `/etc/a is not there, which ConditionPathExists= asks for (${place}:2)`,
+      `/etc/a is not there, so ConditionPathExists= is not met (${place}:2)`,
     );
   });
 
@@ -74,7 +74,7 @@ describe('a condition', () => {
 
     expect(await node.supervisor.start('b.service')).toBe('skipped');
     expect(node.reasonOf('b.service')).toBe(
-      '/usr/bin/b is not there: this part of the stack is not there yet',
+      '/usr/bin/b is not there: this component is not available on the node',
     );
   });
 
@@ -102,7 +102,7 @@ it('a quote that stays open is explained with its own line', async () => {
 
   expect(await node.supervisor.start('a.service')).toBe('failed');
   expect(node.reasonOf('a.service')).toBe(
-    `${place}:2: a quote in ExecStart= stays open (a value ends with its line, unless that ends with \\): /bin/sh -c "while true; do`,
+    `${place}:2: a quote in ExecStart= is never closed (to continue a value on the next line, end the line with \\): /bin/sh -c "while true; do`,
   );
 });
 

@@ -67,7 +67,7 @@ describe('real processes', () => {
     await until('the child ends', () => !isAlive(child));
 
     expect(node.stateOf('a.service')).toBe('failed');
-    expect(node.reasonOf('a.service')).toBe('ended by SIGKILL');
+    expect(node.reasonOf('a.service')).toBe('killed by SIGKILL');
   });
 
   it('that ignore SIGTERM or are stopped end by SIGKILL', async () => {

@@ -93,7 +93,7 @@ describe('systemctl of a node', () => {
     ['enable none', 1, 'Failed to enable unit: Unit file none.service does not exist.\n'],
     ['start', 1, 'Too few arguments.\n'],
     ['bogus', 1, 'Unknown command verb bogus.\n'],
-    ['kexec', 1, 'systemctl: kexec needs a systemd; use --runtime docker\n'],
+    ['kexec', 1, 'systemctl: kexec requires systemd; use --runtime docker\n'],
     ['reboot now', 1, 'Too many arguments.\n'],
     ['--bogus', 1, "systemctl: Unknown option '--bogus'\n"],
   ])('%s: exit code %i', async (line, code, err) => {

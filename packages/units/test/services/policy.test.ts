@@ -150,17 +150,17 @@ describe('a service', () => {
 
   it.each([
     ['Foo=1', 'Foo= in [Service] is ignored: there is no such option here'],
-    ['restart=no', 'restart= in [Service] is ignored: Restart= is meant'],
-    ['WantedBy=x', 'WantedBy= in [Service] is ignored: it belongs into [Install]'],
-    ['PrivateTmp=yes', 'PrivateTmp= in [Service] is ignored: plain processes cannot imitate it'],
-    ['Restart=sometimes', /^Restart=sometimes is ignored: it may be no, always, on-success/],
-    ['RestartSec=soon', 'RestartSec=soon is ignored: it may be a time such as 5 or 1min 30s'],
-    ['KillSignal=NOPE', 'KillSignal=NOPE is ignored: it may be a signal such as SIGTERM'],
-    ['KillMode=all', /^KillMode=all is ignored: it may be control-group, mixed/],
-    ['UMask=9', 'UMask=9 is ignored: it may be an octal number such as 0022'],
-    ['RemainAfterExit=2', 'RemainAfterExit=2 is ignored: it may be yes or no'],
-    ['StartLimitBurst=few', 'StartLimitBurst=few is ignored: it may be a number'],
-    ['Type=easy', /^Type=easy is ignored: it may be simple, exec/],
+    ['restart=no', 'restart= in [Service] is ignored: it should be Restart='],
+    ['WantedBy=x', 'WantedBy= in [Service] is ignored: it belongs in [Install]'],
+    ['PrivateTmp=yes', 'PrivateTmp= in [Service] is ignored: process nodes do not support it'],
+    ['Restart=sometimes', /^Restart=sometimes is ignored: expected no, always, on-success/],
+    ['RestartSec=soon', 'RestartSec=soon is ignored: expected a time such as 5 or 1min 30s'],
+    ['KillSignal=NOPE', 'KillSignal=NOPE is ignored: expected a signal such as SIGTERM'],
+    ['KillMode=all', /^KillMode=all is ignored: expected control-group, mixed/],
+    ['UMask=9', 'UMask=9 is ignored: expected an octal number such as 0022'],
+    ['RemainAfterExit=2', 'RemainAfterExit=2 is ignored: expected yes or no'],
+    ['StartLimitBurst=few', 'StartLimitBurst=few is ignored: expected a number'],
+    ['Type=easy', /^Type=easy is ignored: expected simple, exec/],
     ['Environment="A=1', /^Environment= is ignored: unbalanced "/],
   ])('ignores %j as systemd does, and says so', (text, warning) => {
     const ignored: string[] = [];

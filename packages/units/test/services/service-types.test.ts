@@ -68,7 +68,7 @@ describe('Type=forking', () => {
     await node.pass(1_000);
 
     expect(await node.status()).toMatchObject({ activeState: 'failed', result: 'protocol' });
-    expect(node.reasonOf('a.service')).toBe('it has ended, and PIDFile=/run/a.pid did not come');
+    expect(node.reasonOf('a.service')).toBe('it exited without creating PIDFile=/run/a.pid');
     await start;
   });
 
@@ -84,7 +84,7 @@ describe('Type=forking', () => {
     await node.pass(1_000);
 
     expect([meanwhile, node.stateOf('a.service')]).toEqual(['active', 'failed']);
-    expect(node.reasonOf('a.service')).toBe('ended, and nobody was told how');
+    expect(node.reasonOf('a.service')).toBe('exited with an unknown status');
   });
 
   it('starts again when the main process has gone', async () => {
@@ -250,7 +250,7 @@ describe('the end of a service', () => {
 
     expect(node.processes.events).toEqual(['start /a', 'SIGTERM /a']);
     expect(await node.status()).toMatchObject({ activeState: 'failed', result: 'timeout' });
-    expect(node.reasonOf('a.service')).toBe('ran for 3600000 ms, and was ended');
+    expect(node.reasonOf('a.service')).toBe('ran for 3600000 ms and was killed');
   });
 
   it('is asked for with SendSIGHUP= and forced with FinalKillSignal=', async () => {

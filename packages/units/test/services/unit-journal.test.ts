@@ -80,7 +80,7 @@ it('a service that could not begin, or not in time, has the result and the reaso
   expect(none.said()).toMatchObject([
     {
       msg: 'a.service: Main process exited, code=exited, status=203/EXEC',
-      reason: expect.stringContaining('there is no /missing/program on the node') as string,
+      reason: expect.stringContaining('/missing/program does not exist on the node') as string,
     },
   ]);
   expect(late.said()).toMatchObject([

@@ -74,7 +74,7 @@ describe('the commands of a cloud-config', () => {
     await booted;
 
     expect(before).toEqual(['start /own/server']);
-    expect(reason).toBe('waits for etcd2.service');
+    expect(reason).toBe('waiting for etcd2.service');
     expect(node.processes.events.slice(1)).toEqual(['start /a', 'start /b']);
   });
 

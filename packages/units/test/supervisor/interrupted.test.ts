@@ -160,5 +160,5 @@ it('the log tells how a command of a stop failed', async () => {
 
   const log = node.logOf('a.service');
   expect(log).toContain('Control process exited, code=exited, status=3/NOTIMPLEMENTED');
-  expect(log).toContain('there is no /missing on the node or on the host');
+  expect(log).toContain('/missing does not exist on the node or on the host');
 });

@@ -19,7 +19,7 @@ it('Requisite= fails a start where the other is not up, and does not start it', 
   await using node = world({ b: '', a: 'Requisite=b.service' });
 
   expect(await node.supervisor.start('a.service')).toBe('dependency');
-  expect(node.reasonOf('a.service')).toBe('b.service is not up, which Requisite= asks for');
+  expect(node.reasonOf('a.service')).toBe('b.service is not active, but Requisite= requires it');
   await node.supervisor.start('b.service');
   expect(await node.supervisor.start('a.service')).toBe('done');
 });

@@ -27,7 +27,7 @@ describe('the supervisor', () => {
       'a.service',
       'web',
     ]);
-    await expect(manager.states(['web'])).rejects.toThrow('"web" is no name of a unit');
+    await expect(manager.states(['web'])).rejects.toThrow('"web" is not a valid unit name');
   });
 
   it("tells each part of a service's life in systemd's words", async () => {
@@ -112,7 +112,7 @@ describe('the supervisor', () => {
   it.each([
     ['none.service', undefined, 'not-found', 'Unit none.service not found.'],
     ['a.service', '', 'masked', 'Unit a.service is masked.'],
-    ['a.mount', '[Mount]\n', 'bad-setting', /plain processes cannot mount/],
+    ['a.mount', '[Mount]\n', 'bad-setting', /process nodes cannot mount/],
     ['a.service', '[Service]\nExecStart=/a\nRootImage=/x\n', 'bad-setting', /RootImage=/],
     [
       'a.service',

@@ -105,18 +105,18 @@ describe('the start of a service', () => {
   it.each([
     [
       '[Service]\nExecStart=/missing\n',
-      '/missing cannot be run: there is no /missing on the node or on the host',
+      '/missing cannot be run: /missing does not exist on the node or on the host',
     ],
     [
       '[Service]\nExecStart=/a\nEnvironmentFile=/etc/none\n',
-      'EnvironmentFile=/etc/none is not there',
+      'EnvironmentFile=/etc/none does not exist',
     ],
-    ['[Service]\nExecStart=/a\nWorkingDirectory=/none\n', 'WorkingDirectory=/none is not there'],
-    ['[Service]\nExecStart=/a %z\n', 'the specifier %z is not known'],
-    ['[Service\nExecStart=/a\n', '/etc/systemd/system/a.service:1: "[Service" is no [Section]'],
+    ['[Service]\nExecStart=/a\nWorkingDirectory=/none\n', 'WorkingDirectory=/none does not exist'],
+    ['[Service]\nExecStart=/a %z\n', 'unknown specifier %z'],
+    ['[Service\nExecStart=/a\n', '/etc/systemd/system/a.service:1: "[Service" is not a valid [Section] header'],
     [
       '[service]\nExecStart=/a\n',
-      'nothing to start. /etc/systemd/system/a.service:2: [service] is ignored with all that it says: [Service] is meant',
+      'nothing to start. /etc/systemd/system/a.service:2: [service] and all its options are ignored: it should be [Service]',
     ],
   ])('fails with its reason: %j', async (text, reason) => {
     await using node = fakeNode({ 'a.service': text });
@@ -300,11 +300,11 @@ describe('a stop', () => {
 
 describe('what cannot run here is skipped with the reason', () => {
   it.each([
-    ['docker.service', '', 'plain processes have no Docker engine'],
-    ['docker-tcp.socket', '[Socket]\nListenStream=1\n', 'plain processes have no Docker engine'],
-    ['a.mount', '[Mount]\nWhat=/dev/sda\n', 'plain processes cannot mount file systems'],
+    ['docker.service', '', 'process nodes have no Docker daemon'],
+    ['docker-tcp.socket', '[Socket]\nListenStream=1\n', 'process nodes have no Docker daemon'],
+    ['a.mount', '[Mount]\nWhat=/dev/sda\n', 'process nodes cannot mount file systems'],
     ['a.service', '', 'it is masked'],
-    ['none.service', undefined, 'no unit none.service on this node'],
+    ['none.service', undefined, 'unit none.service not found on this node'],
     [
       'a.service',
       '[Service]\nExecStart=/a\nBusName=x\n',

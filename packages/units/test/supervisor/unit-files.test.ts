@@ -71,7 +71,7 @@ it('a registry in a container is skipped with line and reason', async () => {
 
   expect(await node.supervisor.start('registry.service')).toBe('skipped');
   expect(node.reasonOf('registry.service')).toBe(
-    'it runs /usr/bin/docker, and plain processes have no container engine of their own; ' +
+    'it runs /usr/bin/docker, but process nodes have no container engine; ' +
       'use --runtime docker (/etc/systemd/system/registry.service:6)',
   );
   expect(node.processes.events).toEqual([]);

@@ -11,7 +11,7 @@ export async function askServer(text: string, signal: AbortSignal): Promise<Chec
     response = await fetch('check', { method: 'POST', headers, body: text, signal });
   } catch (error) {
     signal.throwIfAborted();
-    throw new Error('The validator does not answer: start it again, then change the text', {
+    throw new Error('The validator is not responding: restart it, then edit the text to retry', {
       cause: error,
     });
   }

@@ -4,14 +4,14 @@ export type Example = { readonly title: string; readonly name: string; readonly 
 
 export const examples: readonly Example[] = [
   {
-    title: 'A central node: store, fleet and a unit',
+    title: 'A central node: etcd, fleet and a unit',
     name: 'central.yaml',
     text: `#cloud-config
 hostname: core-01
 coreos:
   etcd2:
     name: core-01
-    # One token for each cluster; ask your discovery service for it.
+    # Each cluster needs its own token from your discovery service.
     discovery: https://discovery.etcd.io/6b0f5a3cd2f54b1f9d3a6c9d0a7e4c21
     advertise-client-urls: http://$private_ipv4:2379
     initial-advertise-peer-urls: http://$private_ipv4:2380
@@ -38,7 +38,7 @@ coreos:
 `,
   },
   {
-    title: 'A worker: a proxy to the store, a user and a file',
+    title: 'A worker: an etcd proxy, a user and a file',
     name: 'worker.yaml',
     text: `#cloud-config
 users:
@@ -66,7 +66,7 @@ coreos:
 `,
   },
   {
-    title: 'Mistakes that many files have',
+    title: 'Common mistakes',
     name: 'mistakes.yaml',
     text: `#cloud-config
 hostnme: core-01

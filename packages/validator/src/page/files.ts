@@ -8,7 +8,7 @@ export async function readTextFile(file: File): Promise<string> {
   try {
     bytes = await file.arrayBuffer();
   } catch {
-    throw new Error(`${file.name} cannot be read: is it a folder?`);
+    throw new Error(`${file.name} cannot be read: is it a directory?`);
   }
   const encoding = encodingOf(new Uint8Array(bytes, 0, Math.min(2, bytes.byteLength)));
   try {
@@ -18,7 +18,7 @@ export async function readTextFile(file: File): Promise<string> {
     const lines = before.split(/\r\n|[\r\n]/);
     const place = `line ${lines.length}, column ${(lines.at(-1) ?? '').length + 1}`;
     throw new Error(
-      `${file.name} is no text in UTF-8 (${place}): save it as such, or unpack it first`,
+      `${file.name} is not valid UTF-8 (${place}): save it as UTF-8, or decompress it first`,
     );
   }
 }

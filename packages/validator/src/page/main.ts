@@ -46,7 +46,7 @@ fileInput.addEventListener('change', () => {
 takeDroppedFiles((file) => void takeFile(file));
 byId('copy', HTMLButtonElement).addEventListener('click', () => {
   void copyText(reportOf(name, findings)).then((done) => {
-    byId('copied', HTMLElement).textContent = done ? 'Copied' : 'The browser refuses to copy';
+    byId('copied', HTMLElement).textContent = done ? 'Copied' : 'The browser blocked copying';
   });
 });
 // A browser that goes back to the page may bring the text along.

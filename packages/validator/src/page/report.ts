@@ -42,7 +42,7 @@ export function countsOf(findings: readonly AnswerFinding[]): string {
 }
 
 export function placeOf({ line, column }: AnswerFinding): string {
-  return line === 0 ? 'whole text' : `line ${line}, column ${column}`;
+  return line === 0 ? 'whole file' : `line ${line}, column ${column}`;
 }
 
 export function reportOf(name: string, findings: readonly AnswerFinding[]): string {

@@ -11,7 +11,7 @@ it('the report has places, messages and cures', () => {
   ] as const;
 
   expect(reportOf('n1.yaml', findings)).toBe(`n1.yaml: 1 error, 1 warning
-whole text: error: no text
+whole file: error: no text
 line 2, column 3: warning: no unit
     add:
     - name: a

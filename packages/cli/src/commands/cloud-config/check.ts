@@ -36,8 +36,8 @@ export async function runCheck(
   const { output = 'table', strict = false } = flags;
   const rules = releaseOf(flags.rules);
   const form = forms.find((one) => one === output);
-  if (form === undefined) throw new UsageError(`-o ${output}: ${forms.join(', ')} are there`);
-  if (names.filter((name) => name === '-').length > 1) throw new UsageError('stdin has one file');
+  if (form === undefined) throw new UsageError(`-o ${output}: must be one of ${forms.join(', ')}`);
+  if (names.filter((name) => name === '-').length > 1) throw new UsageError('stdin ("-") can be given only once');
   const files: CheckedUserFile[] = [];
   const isOnly = names.length === 1;
   for (const name of names) files.push(await checkFile(name, { strict, rules, isOnly }, context));
@@ -51,7 +51,7 @@ export async function runCheck(
 /** Throws UsageError, which names the releases of coreos-cloudinit that are known. */
 function releaseOf(text = '1.9.3'): Release {
   if (isRelease(text)) return text;
-  throw new UsageError(`--rules ${text}: ${releases.join(' and ')} are there`);
+  throw new UsageError(`--rules ${text}: must be ${releases.join(' or ')}`);
 }
 
 type Choice = {

@@ -95,7 +95,7 @@ function isUsual({ name, before, after }: Fact): boolean {
 }
 
 function factWords({ name, before, after }: Fact, change: PlanChange['change']): string {
-  const label = ['value', 'name'].includes(name) ? '' : `${name} `;
+  const label = ['value', 'name'].includes(name) ? '' : `${name.replace(/folder$/, 'directory')} `;
   if (change !== 'changed') return `${label}${after ?? before ?? ''}`;
   return `${label}${before ?? 'none'} → ${after ?? 'none'}`;
 }

@@ -113,7 +113,7 @@ function usualRuntime({ environment }: Context): string {
 function oneOf<T extends string>(option: string, value: string, known: readonly T[]): T {
   const found = known.find((one) => one === value);
   if (found !== undefined) return found;
-  throw new UsageError(`${option} ${value}: ${known.join(' and ')} are there`);
+  throw new UsageError(`${option} ${value}: must be ${known.join(' or ')}`);
 }
 
 type PlannedStep = FilePlan['steps'][number];
@@ -140,16 +140,16 @@ function renderPlan(plan: FilePlan, chosen: ChosenAddress, context: Context): st
   const others = othersOf(plan).map((text) => wrap(escapeControls(text), width, '  '));
   const kind = plan.runtime === 'docker' ? 'container' : 'process';
   const address = chosen.isExample
-    ? `, if its address is ${chosen.address} (--address gives another)`
+    ? `, assuming the address ${chosen.address} (set it with --address)`
     : '';
   const head = `What a ${kind} node does with ${plan.file}${address}`;
   return [
     wrap(head, width),
     '',
     ...(rows.length === 0
-      ? ['  nothing: the file sets nothing']
-      : [c.bold('LINE  THE NODE'), ...rows]),
-    ...(others.length === 0 ? [] : ['', 'Units that these pull in', ...others]),
+      ? ['  nothing: the file has no settings']
+      : [c.bold('LINE  ACTION'), ...rows]),
+    ...(others.length === 0 ? [] : ['', 'Units started as dependencies', ...others]),
     ...clusterLines(plan, width),
     '',
   ].join('\n');
@@ -159,7 +159,7 @@ function rowOf(step: PlannedStep, width: number): string {
   const { kind, line, words, file } = step;
   const isPlain = kind === 'file' && file !== undefined;
   const facts = isPlain ? ` (${file.mode}, ${file.owner}, ${size(file.size)})` : '';
-  const said = kind === 'problem' ? `leaves something out: ${words}` : words;
+  const said = kind === 'problem' ? `not applied: ${words}` : words;
   const text = wrap(escapeControls(`${said}${facts}`), width, margin);
   return `${String(line ?? '').padStart(4)}${text.slice(4)}`;
 }
@@ -170,7 +170,7 @@ function detailsOf({ settings = [], content, base64 }: PlannedStep): readonly st
       .replace(/\n$/, '')
       .split('\n')
       .map((one) => `| ${one}`);
-  if (base64 !== undefined) return ['| (no text)'];
+  if (base64 !== undefined) return ['| (binary content)'];
   const longest = Math.max(0, ...settings.map(({ name }) => name.length));
   return settings.map(({ name, value }) => `${name.padEnd(longest)}  ${value}`);
 }
@@ -209,13 +209,13 @@ function clusterLines({ cluster }: FilePlan, width: number): readonly string[] {
   if (cluster === undefined) return [];
   const { role, refusal, remedies = [], warnings, settings } = cluster;
   const chosen =
-    settings.length === 0 ? [] : [`options of etcd2 that the cluster sets: ${settings.join(', ')}`];
+    settings.length === 0 ? [] : [`etcd2 options set by the cluster: ${settings.join(', ')}`];
   const refused = [
-    `a cluster refuses it: ${refusal ?? ''}`,
+    `corral up rejects the file: ${refusal ?? ''}`,
     ...remedies.map((one) => `fix  ${one}`),
   ];
   const told = refusal === undefined ? [...warnings, ...chosen] : refused;
-  const lines = told.length === 0 ? ['the cluster takes it as it is'] : told;
+  const lines = told.length === 0 ? ['the cluster uses the file unchanged'] : told;
   return ['', `As a ${role} node`, ...lines.map((one) => wrap(escapeControls(one), width, '  '))];
 }
 

@@ -21,11 +21,11 @@ export async function runRender(name: string, flags: RenderFlags, context: Conte
   const file = await readUserFile(name, context);
   const isQuiet = flags.quiet === true;
   if (isExample && !isQuiet && unresolvedNames(file.text, {}).length > 0) {
-    tell(context, `${address} stands for the address of the node; --address gives another\n`);
+    tell(context, `using ${address} as the node address; set it with --address\n`);
   }
   const missing = unresolvedNames(file.text, addresses);
   if (missing.length > 0 && !isQuiet) {
-    tell(context, `warning: ${missing.join(', ')} has no value and becomes nothing\n`);
+    tell(context, `warning: ${missing.join(', ')} has no value and is replaced with an empty string\n`);
   }
   if (flags.to === undefined) {
     const text = substitute(file.text, addresses);
@@ -46,5 +46,5 @@ export async function runRender(name: string, flags: RenderFlags, context: Conte
   });
   if (failures.length === 0) return;
   const message = failures.map(escapeControls).join('; ');
-  throw new ClusterError('E_CLOUD_CONFIG', `${file.file} was applied in part: ${message}`);
+  throw new ClusterError('E_CLOUD_CONFIG', `${file.file} was only partly applied: ${message}`);
 }

@@ -33,12 +33,12 @@ export async function runServe(
     if (form === 'table') show(context, `${url}\n`);
     else await printObject(context, form, { url });
     if (!isLoopback(host)) {
-      tell(context, 'warning: everybody who reaches this address can use the page\n');
+      tell(context, 'warning: anyone who can reach this address can use the validator\n');
     }
     if (flags.open === true && !(await openInBrowser(url, context.environment))) {
-      tell(context, `no browser could be started here: open ${url} yourself\n`);
+      tell(context, `could not start a browser: open ${url} manually\n`);
     }
-    if (!quiet) tell(context, 'checks cloud-configs; Ctrl-C ends\n');
+    if (!quiet) tell(context, 'the validator is running; press Ctrl-C to stop it\n');
     if (!context.signal.aborted) await once(context.signal, 'abort');
   } finally {
     await validator.close();

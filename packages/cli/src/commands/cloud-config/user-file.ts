@@ -49,7 +49,7 @@ export async function readUserFile(name: string, context: Context): Promise<Requ
   } catch (error) {
     if (error instanceof UsageError) throw error;
     if (systemErrorCode(error) === 'EISDIR') {
-      throw new ClusterError('E_CLOUD_CONFIG', `${file} is a folder: give files`, {
+      throw new ClusterError('E_CLOUD_CONFIG', `${file} is a directory: specify files`, {
         remedies: [`corral cloud-config check ${shellWord(name.replace(/\/+$/, ''))}/*.yaml`],
       });
     }
@@ -59,16 +59,16 @@ export async function readUserFile(name: string, context: Context): Promise<Requ
 }
 
 async function bytesOf(name: string, { ends, folder }: Context): Promise<Buffer> {
-  if (name === '') throw new UsageError("'' names no file");
+  if (name === '') throw new UsageError("the file name is empty");
   if (name !== '-') return readLimited(resolve(folder, name), userDataBytesMax);
-  if (ends.stdin === undefined) throw new UsageError('-: there is nothing on stdin');
+  if (ends.stdin === undefined) throw new UsageError('-: stdin is not available');
   return collectLimited(ends.stdin, userDataBytesMax);
 }
 
 /** Throws UsageError for what is no address. */
 export function chosenAddress({ address }: AddressFlags): ChosenAddress {
   if (address !== undefined && !isIPv4(address)) {
-    throw new UsageError(`--address ${address}: an IPv4 address such as 10.0.0.1 is needed`);
+    throw new UsageError(`--address ${address}: must be an IPv4 address such as 10.0.0.1`);
   }
   const chosen = address ?? exampleAddress;
   return {
@@ -83,7 +83,7 @@ export function configOf({ file, text }: UserFile, addresses: Addresses): CloudC
   const data = parseUserData(substitute(text, addresses));
   if (data.kind === 'cloud-config') return data.config;
   const [first] = checkUserData(text).findings;
-  const { line = 1, column = 1, message = 'this is no cloud-config' } = first ?? {};
+  const { line = 1, column = 1, message = 'this is not a cloud-config' } = first ?? {};
   const words = `${file}:${line}:${column}  ${escapeControls(message)}`;
   throw new ClusterError('E_CLOUD_CONFIG', words, { remedies: ['correct the file'] });
 }

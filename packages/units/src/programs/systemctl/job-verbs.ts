@@ -108,7 +108,7 @@ async function explain(name: string, result: string, { control }: Asked): Promis
   if (result === 'canceled') return `Job for ${name} canceled.`;
   if (result === 'dependency') return `A dependency job for ${name} failed.`;
   const [unit] = await control.units.states([name]);
-  const why = reasons[unit?.result ?? ''] ?? unit?.reason ?? 'it is not up';
+  const why = reasons[unit?.result ?? ''] ?? unit?.reason ?? 'it is not running';
   return (
     `Job for ${name} failed because ${why}.\n` +
     `See "systemctl status ${name}" and "journalctl -xeu ${name}" for details.`

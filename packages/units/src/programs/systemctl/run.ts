@@ -53,6 +53,6 @@ export function runSystemctl(
     const verb = verbs.get(name);
     if (verb !== undefined) return verb({ ...surroundings, words: rest, options: values });
     if (!foreign.has(name)) throw new Error(`Unknown command verb ${name}.`);
-    throw new UsageError(`${name} needs a systemd; use --runtime docker`);
+    throw new UsageError(`${name} requires systemd; use --runtime docker`);
   });
 }
