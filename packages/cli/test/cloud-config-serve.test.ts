@@ -18,7 +18,8 @@ async function serve(
     environment: { PATH, DISPLAY: ':0' },
     signal: ending.signal,
     onStderr: (text) => {
-      if (text.includes('press Ctrl-C to stop it')) work = meanwhile().finally(() => ending.abort());
+      if (text.includes('press Ctrl-C to stop it'))
+        work = meanwhile().finally(() => ending.abort());
     },
   });
   await work;

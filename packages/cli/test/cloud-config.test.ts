@@ -116,7 +116,10 @@ describe('check', () => {
     expect(code).toBe(8);
     expect(stdout).toContain('b.yaml  error: cannot read b.yaml: ENOENT');
     expect(stdout).toContain('c.yaml:2:');
-    expect([nameless.code, nameless.stderr]).toEqual([2, expect.stringContaining("'' names no")]);
+    expect([nameless.code, nameless.stderr]).toEqual([
+      2,
+      expect.stringContaining('the file name is empty'),
+    ]);
   });
 
   it('takes stdin, names bytes that are no text, and refuses folders', async () => {
@@ -147,11 +150,13 @@ describe('plan', () => {
     const { code, stdout, stderr } = await run('plan', 'a.yaml');
 
     expect([code, stderr]).toEqual([0, '']);
-    expect(stdout).toContain('What a process node does with a.yaml, assuming the address 192.0.2.1');
+    expect(stdout).toContain(
+      'What a process node does with a.yaml, assuming the address 192.0.2.1',
+    );
     expect(stdout).toContain('\n   2  sets the host name to n1\n');
     expect(stdout).toContain('\n   4  writes /etc/motd (0640, root, 5 B)\n');
     expect(stdout).toContain('\n        listen-client-urls  http://192.0.2.1:2379\n');
-    expect(stdout).toMatch(/\n {2}10 {2}starts docker\.service\n {8}is skipped: plain processes/);
+    expect(stdout).toMatch(/\n {2}10 {2}starts docker\.service\n {8}is skipped: process nodes/);
     expect(stdout).toMatch(/starts web\.service\n {8}warning: a\.yaml:16: CPUQuota=/);
     expect(stdout).not.toContain('hello');
   });
@@ -181,7 +186,7 @@ describe('plan', () => {
   it.each([
     [['--role', 'leader'], '--role leader: must be central or worker'],
     [['--runtime', 'vm'], '--runtime vm: must be process or docker'],
-    [['--address', '10.0.0'], '--address 10.0.0: an IPv4 address'],
+    [['--address', '10.0.0'], '--address 10.0.0: must be an IPv4 address'],
   ])('refuses %j', async (words, message) => {
     const { code, stderr } = await world({ 'a.yaml': good }).run('plan', 'a.yaml', ...words);
 
@@ -266,10 +271,13 @@ describe('a cloud-config above 1 MiB', () => {
   it('is a finding of check, in a file and on stdin', async () => {
     const { home } = world({ 'a.yaml': large });
 
-    const { code, stdout } = await inProcess(['cloud-config', 'check', '-o', 'json', 'a.yaml', '-'], {
-      home,
-      stdin: Buffer.from(large),
-    });
+    const { code, stdout } = await inProcess(
+      ['cloud-config', 'check', '-o', 'json', 'a.yaml', '-'],
+      {
+        home,
+        stdin: Buffer.from(large),
+      },
+    );
 
     const findings = [{ rule: 'limit', message: 'larger than the limit of 1 MiB' }];
     expect(JSON.parse(stdout)).toMatchObject({ files: [{ findings }, { findings }] });

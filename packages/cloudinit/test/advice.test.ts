@@ -14,10 +14,7 @@ describe('a finding of the original has a hint', () => {
     ['coreos:\n  etcd2:\n    units: []\n', '4:5 it belongs under "coreos:"'],
     ['passwd: {users: []}\n', '2:1 a cloud-config uses "users:" at the top level'],
     ['runcmd: []\n', "2:1 this cloud-init key is for other systems; CoreOS doesn't support it"],
-    [
-      '\u00a0\u00a0hostname: a\n',
-      '2:1 a no-break space this key contains (U+00A0): retype it',
-    ],
+    ['\u00a0\u00a0hostname: a\n', '2:1 this key contains a no-break space (U+00A0): retype it'],
     ['hostname: #NAME\n', '2:1 it is empty: "#" starts a comment'],
     ['hostname:\n', '2:1 it is empty'],
     [

@@ -40,7 +40,10 @@ describe('a discovery URL', () => {
     ['"%DISCOVERY_URL%"', '%DISCOVERY_URL% was never filled in'],
     ['"@@DISCOVERY@@"', '@@DISCOVERY@@ was never filled in'],
     ['https://discovery.etcd.io/', 'the URL has no token'],
-    ['https://discovery.etcd.io/new?size=3', 'this URL creates tokens: use the URL that it returns'],
+    [
+      'https://discovery.etcd.io/new?size=3',
+      'this URL creates tokens: use the URL that it returns',
+    ],
     ['discovery.etcd.io/abc', 'discovery.etcd.io/abc is not a URL'],
   ])('%s is not filled in', (value, problem) => {
     const { config, advice } = withValue(value);

@@ -76,7 +76,9 @@ describe('keys of others', () => {
     const fromUrl = await runProgram([`-from-url=${url}`, root, '-report=pretty', '-validate']);
 
     expect(fromFile.stderr).toContain(`keys of http://ann@${host}/team.json for team user`);
-    expect(fromFile.stderr).toContain(`http://ann@${host}/none.json: the response is not a list of keys`);
+    expect(fromFile.stderr).toContain(
+      `http://ann@${host}/none.json: the response is not a list of keys`,
+    );
     expect(fromUrl.stderr).toContain(`http://ann@${host}/user-data:3:`);
     expect(fromFile.stderr + fromUrl.stderr.replace(/^ .*$/gm, '')).not.toContain('eim');
   });

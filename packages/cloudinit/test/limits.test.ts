@@ -17,7 +17,10 @@ describe('user-data', () => {
     const fits = put(folder.path, 'a.yaml', configOf(mebibyte));
     const large = put(folder.path, 'b.yaml', tooLarge);
 
-    expect(await runProgram(['-validate', `-from-file=${fits}`])).toMatchObject({ code: 0, stderr: '' });
+    expect(await runProgram(['-validate', `-from-file=${fits}`])).toMatchObject({
+      code: 0,
+      stderr: '',
+    });
     expect(await runProgram(['-validate', `-from-file=${large}`])).toMatchObject({
       code: 1,
       stderr: `${large}: larger than the limit of 1 MiB\n`,
@@ -41,7 +44,11 @@ describe('user-data', () => {
     await using service = await localService((asked) => (asked === `/${path}` ? tooLarge : ''));
     const machine = machineAt('/nonexistent');
 
-    const { code, stderr } = await runProgram(['-validate', `${flag}=${service.root}`], {}, machine);
+    const { code, stderr } = await runProgram(
+      ['-validate', `${flag}=${service.root}`],
+      {},
+      machine,
+    );
 
     expect(stderr).toContain(`${service.root}${path}: larger than the limit of 1 MiB`);
     expect(stderr).not.toContain('Attempt #2');
@@ -66,7 +73,10 @@ it.each([
   ['-from-waagent=@', 'SharedConfig.xml'],
   ['-from-vmware-ovf-env=@/ovf.xml', 'ovf.xml'],
 ])('metadata of %s is refused above 4 MiB', async (flag, path) => {
-  const { code, stderr } = await applyOn({ [path]: ' '.repeat(4 * mebibyte + 1), provisioned: '' }, flag);
+  const { code, stderr } = await applyOn(
+    { [path]: ' '.repeat(4 * mebibyte + 1), provisioned: '' },
+    flag,
+  );
 
   expect(stderr).toContain(`@/${path}: larger than the limit of 4 MiB`);
   expect(code).toBe(1);

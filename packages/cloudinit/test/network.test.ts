@@ -101,7 +101,9 @@ it('below a folder the units are written, and the rest is said', async () => {
   expect(lines).toContain(
     'Interfaces are not changed with -root. On the machine, run: ip link set dev eth0 down',
   );
-  expect(lines).toContain('Kernel modules are not loaded with -root. On the machine, run: modprobe bonding mode=4');
+  expect(lines).toContain(
+    'Kernel modules are not loaded with -root. On the machine, run: modprobe bonding mode=4',
+  );
   expect(existsSync(join(folder.path, 'run/systemd/network/00-vlan7.network'))).toBe(true);
 });
 

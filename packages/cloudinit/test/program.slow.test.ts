@@ -37,7 +37,7 @@ describe('the command line', () => {
     [['-nonsense'], 2, '', 'flag provided but not defined: -nonsense\nUsage'],
     [['-from-file'], 2, '', 'flag needs an argument: -from-file\nUsage'],
     [['-validate=maybe'], 2, '', 'invalid boolean value "maybe" for -validate: parse error\n'],
-    [['-from-file=x', '-fetch-attempts=0'], 2, '', 'invalid value "0" for -fetch-attempts: give'],
+    [['-from-file=x', '-fetch-attempts=0'], 2, '', 'invalid value "0" for -fetch-attempts: use'],
     [['-from-file=x', '-report=fancy'], 2, '', 'invalid value "fancy" for -report'],
     [['-from-file=x', '-rules=2'], 2, '', 'invalid value "2" for -rules: 1.9.3 or 1.14\n'],
     [['-h'], 0, '', 'Usage of coreos-cloudinit:'],

@@ -47,7 +47,7 @@ function meaning(data: UserData, down = 0): unknown {
     const isLine = /^(?:line|referenceLine)$/.test(key) && typeof value === 'number' && value > 0;
     return isLine ? value - down : value;
   };
-  const advice = data.advice.filter(({ message }) => !message.startsWith('other machines'));
+  const advice = data.advice.filter(({ message }) => !message.startsWith('CoreOS '));
   return JSON.parse(JSON.stringify({ ...data, advice }, moved));
 }
 
@@ -110,7 +110,11 @@ const ways: readonly Way[] = [
     down: 3,
     note: 'before this fence',
   },
-  { name: 'the end of a fence', save: (text) => `${text}\`\`\`\n`, note: 'fails on this Markdown code fence' },
+  {
+    name: 'the end of a fence',
+    save: (text) => `${text}\`\`\`\n`,
+    note: 'fails on this Markdown code fence',
+  },
   { name: 'gzip', save: (text) => gzipSync(text) },
 ];
 
@@ -121,7 +125,7 @@ describe('a cloud-config', () => {
 
       expect(meaning(saved, down)).toEqual(clean);
       const notes = saved.kind === 'cloud-config' ? saved.advice : [];
-      const found = notes.filter(({ message }) => message.startsWith('other machines'));
+      const found = notes.filter(({ message }) => message.startsWith('CoreOS '));
       expect(found.map(({ message }) => message)).toEqual(
         note === undefined ? [] : [expect.stringContaining(note)],
       );

@@ -37,7 +37,11 @@ describe('an error of syntax in a body below the header', () => {
       '3:3 found a no-break space (U+00A0): use a regular space',
       `line 3: error: ${noColon}`,
     ],
-    ['a:\n  b: 1\n c: 2\n', '4:1 `c` is not aligned with any key above it', `line 3: error: ${noKey}`],
+    [
+      'a:\n  b: 1\n c: 2\n',
+      '4:1 `c` is not aligned with any key above it',
+      `line 3: error: ${noKey}`,
+    ],
     [
       'a:\n  - b: 1\n   c: 2\n',
       '4:1 `c` is not aligned with any key above it',

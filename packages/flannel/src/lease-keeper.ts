@@ -72,7 +72,8 @@ export class LeaseKeeper {
   #tellProblem(error: unknown): void {
     const problem = error instanceof FlannelError ? error.message : 'etcd request failed';
     if (problem !== this.#problem) {
-      const what = this.#subnet === undefined ? 'no subnet acquired yet' : 'cannot maintain the lease';
+      const what =
+        this.#subnet === undefined ? 'no subnet acquired yet' : 'cannot maintain the lease';
       this.#options.logger.warn(what, { error: errorMessage(error) });
     }
     this.#problem = problem;

@@ -50,7 +50,9 @@ function networkOf(fields: Fields): Subnet {
   const network = typeof text === 'string' ? parseSubnet(text) : undefined;
   if (network !== undefined) return network;
   if (text === '') throw refused('Network is missing. Set it to a network such as 10.1.0.0/16');
-  throw refused(`Network is ${JSON.stringify(text)}, but must be an IPv4 network such as 10.1.0.0/16`);
+  throw refused(
+    `Network is ${JSON.stringify(text)}, but must be an IPv4 network such as 10.1.0.0/16`,
+  );
 }
 
 function subnetLengthOf(fields: Fields, network: Subnet): number {
@@ -76,7 +78,8 @@ function boundOf(
   const text = fields.get(name.toLowerCase());
   if (text === undefined) return undefined;
   const address = typeof text === 'string' ? parseAddress(text) : undefined;
-  if (address === undefined) throw refused(`${name} is ${JSON.stringify(text)}, but must be an IPv4 address`);
+  if (address === undefined)
+    throw refused(`${name} is ${JSON.stringify(text)}, but must be an IPv4 address`);
   if (!contains(network, address)) throw refused(`${name} is not in the range of the Network`);
   if (startOfBlock(address, subnetLength) === address) return address;
   throw refused(`${name} is not on a SubnetLen boundary: ${formatAddress(address)}`);

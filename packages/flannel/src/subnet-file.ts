@@ -28,15 +28,14 @@ export function bridgeAddress({ first, length }: Subnet): string {
 
 /** Throws FlannelError E_SUBNET_FILE, whose message names what is missing. Other lines are left out. */
 export function parseSubnetFile(text: string): SubnetSettings {
-  const lines = text.split(/[\r\n]/).map((line) => /^(\w+)=(["']?)(.*)\2$/.exec(line.trimEnd()) ?? []);
+  const lines = text
+    .split(/[\r\n]/)
+    .map((line) => /^(\w+)=(["']?)(.*)\2$/.exec(line.trimEnd()) ?? []);
   const values = new Map(lines.map(([, name, , value]) => [name, value]));
   const read = <T>(name: string, parse: (value: string) => T | undefined): T => {
     const value = parse(values.get(name) ?? '');
     if (value !== undefined) return value;
-    throw new FlannelError(
-      'E_SUBNET_FILE',
-      `${name} is missing or invalid`,
-    );
+    throw new FlannelError('E_SUBNET_FILE', `${name} is missing or invalid`);
   };
   return {
     network: read('FLANNEL_NETWORK', parseSubnet),

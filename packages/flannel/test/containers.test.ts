@@ -74,5 +74,8 @@ it('mk-docker-opts refuses a subnet file above 64 KiB', () => {
     stderr: (line) => void errors.push(line),
   });
 
-  expect([code, errors]).toEqual([1, [`mk-docker-opts: ${path}: larger than the limit of 64 KiB\n`]]);
+  expect([code, errors]).toEqual([
+    1,
+    [`mk-docker-opts: ${path}: larger than the limit of 64 KiB\n`],
+  ]);
 });

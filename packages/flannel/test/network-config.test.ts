@@ -59,7 +59,10 @@ describe('the configuration of a network', () => {
     ],
     [{ SubnetLen: 16 }, 'there is no subnet of length 16 from 10.2.0.0 to 10.1.0.0'],
     [{ Network: undefined }, 'Network is missing. Set it to a network such as 10.1.0.0/16'],
-    [{ Network: 'fd00::/64' }, 'Network is "fd00::/64", but must be an IPv4 network such as 10.1.0.0/16'],
+    [
+      { Network: 'fd00::/64' },
+      'Network is "fd00::/64", but must be an IPv4 network such as 10.1.0.0/16',
+    ],
     [{ SubnetMin: 7 }, 'SubnetMin is 7, but must be an IPv4 address'],
     [{ Backend: 'alloc' }, 'Backend is not a JSON object'],
     [{ Backend: { Type: 1 } }, 'Backend.Type is 1, but must be a string'],
@@ -71,6 +74,8 @@ describe('the configuration of a network', () => {
 
   it('is refused where it is no object, or no JSON at all', () => {
     expect(() => read([])).toThrow('the configuration is not a JSON object');
-    expect(() => parseNetworkConfig("{Network: '10.1.0.0/16'}")).toThrow(/^it is not valid JSON: .*1/);
+    expect(() => parseNetworkConfig("{Network: '10.1.0.0/16'}")).toThrow(
+      /^it is not valid JSON: .*1/,
+    );
   });
 });

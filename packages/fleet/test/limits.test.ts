@@ -49,7 +49,10 @@ describe('a cluster', () => {
   it('refuses a request body above 1 MiB, and names the limit', async () => {
     const headers = { 'Content-Type': 'application/json', 'Content-Length': String(mebibyte + 1) };
 
-    const { status, body } = await world.api.ask('PUT', '/fleet/v1/units/a.service', { headers, body: '{' });
+    const { status, body } = await world.api.ask('PUT', '/fleet/v1/units/a.service', {
+      headers,
+      body: '{',
+    });
 
     expect(body).toContain('the request body is larger than the limit of 1 MiB');
     expect(status).toBe(413);

@@ -57,5 +57,9 @@ it('refuses a status file above 64 KiB', () => {
   writeFileSync(statusFile, '\n'.repeat(64 * 1024 + 1));
   onTestFinished(() => rmSync(statusFile));
 
-  expect(run('-status')).toEqual([1, '', `update_engine_client: ${statusFile}: larger than the limit of 64 KiB\n`]);
+  expect(run('-status')).toEqual([
+    1,
+    '',
+    `update_engine_client: ${statusFile}: larger than the limit of 64 KiB\n`,
+  ]);
 });

@@ -24,7 +24,9 @@ export async function runFleetctl(
 ): Promise<number> {
   const foreign = foreignFlag(words);
   if (foreign !== undefined) {
-    throw new UsageError(`--${foreign} is not allowed: corral fleetctl always connects to the cluster's own fleet`);
+    throw new UsageError(
+      `--${foreign} is not allowed: corral fleetctl always connects to the cluster's own fleet`,
+    );
   }
   const told = await helpOf(words);
   if (told !== undefined) {

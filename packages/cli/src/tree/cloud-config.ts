@@ -36,8 +36,14 @@ export function addCloudConfigs(program: Command, context: Context, exit: Exit):
     addAddress(
       add('plan', 'list the steps that a node performs for a cloud-config, in order')
         .argument('<file>', 'a cloud-config file, or "-" for stdin')
-        .option('--role <role>', 'also show how a cluster uses the file for this role: central or worker')
-        .option('--runtime <runtime>', 'node runtime: process or docker (default: $CORRAL_RUNTIME, or process)')
+        .option(
+          '--role <role>',
+          'also show how a cluster uses the file for this role: central or worker',
+        )
+        .option(
+          '--runtime <runtime>',
+          'node runtime: process or docker (default: $CORRAL_RUNTIME, or process)',
+        )
         .option('--show-content', 'print file contents, including secrets'),
     ),
   ).action(async (file: string, flags: PlanFlags) =>
@@ -56,10 +62,7 @@ export function addCloudConfigs(program: Command, context: Context, exit: Exit):
         .argument('<before>', 'a cloud-config file, or "-" for stdin')
         .argument('<after>', 'the cloud-config file to compare it with')
         .option('--show-content', 'also print secrets in changed files'),
-    ).addHelpText(
-      'after',
-      '\nExits with 0 if there are no differences, and with 1 if there are.',
-    ),
+    ).addHelpText('after', '\nExits with 0 if there are no differences, and with 1 if there are.'),
   ).action(async (before: string, after: string, flags: DiffFlags) =>
     exit(
       await (
@@ -69,10 +72,20 @@ export function addCloudConfigs(program: Command, context: Context, exit: Exit):
   );
   addOutput(
     add('serve', 'serve a web page that validates cloud-configs as you type')
-      .option('--port <number>', 'port to listen on (default: 8088, or a free port if that is in use)')
+      .option(
+        '--port <number>',
+        'port to listen on (default: 8088, or a free port if that is in use)',
+      )
       .option('--open', 'open the page in a browser')
-      .option('--host <address>', 'address to listen on, to allow other machines (default: 127.0.0.1)')
-      .option('--allow-host <name>', 'additional host name that clients may use (repeatable)', collect),
+      .option(
+        '--host <address>',
+        'address to listen on, to allow other machines (default: 127.0.0.1)',
+      )
+      .option(
+        '--allow-host <name>',
+        'additional host name that clients may use (repeatable)',
+        collect,
+      ),
   ).action(async (flags: ServeFlags) =>
     (await import('../commands/cloud-config/serve.js')).runServe(flags, context, exit),
   );

@@ -115,7 +115,8 @@ export function checkFields(user: UserConfig): void {
   }
   const fields = { passwd: user.passwd, gecos: user.gecos, homedir: user.homedir };
   for (const [field, text] of Object.entries({ ...fields, shell: user.shell })) {
-    if (/[:\n\r\0]/.test(text)) throw failed(user, `invalid ${field}: it contains ":" or a line break`);
+    if (/[:\n\r\0]/.test(text))
+      throw failed(user, `invalid ${field}: it contains ":" or a line break`);
   }
 }
 

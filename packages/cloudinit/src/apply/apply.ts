@@ -183,7 +183,9 @@ async function takeDown(name: string, { target, lines, problems }: Doing): Promi
     const result = await target.takeDown(name);
     if (result === 'done') lines.push(`Taking down interface "${name}"`);
     if (result === 'skipped') {
-      lines.push(`Interfaces are not changed with -root. On the machine, run: ip link set dev ${name} down`);
+      lines.push(
+        `Interfaces are not changed with -root. On the machine, run: ip link set dev ${name} down`,
+      );
     }
   } catch (error) {
     // Its new settings come all the same, beside the old ones.

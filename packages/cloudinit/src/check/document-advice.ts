@@ -37,9 +37,7 @@ function adviseOnKind(root: TreeNode, source: Source): Advice[] {
   const isIgnition = root.entries.some(({ key }) => key === 'ignition');
   const what = isIgnition ? 'an Ignition config' : 'a Container Linux Config';
   const message = `this line declares a cloud-config, but the content is ${what}`;
-  const way = isIgnition
-    ? 'remove this line'
-    : 'remove this line and convert the file with ct';
+  const way = isIgnition ? 'remove this line' : 'remove this line and convert the file with ct';
   const hint = `use users, write_files and coreos instead, or ${way}`;
   const line = source.lines.findIndex((one) => one.startsWith('#cloud-config')) + 1;
   return [{ rule: 'other-config', at: { line: Math.max(1, line), column: 1 }, message, hint }];

@@ -74,11 +74,16 @@ export function renderPretty(
   const place = line === 0 ? file : `${file}:${line}:${column}`;
   const out = [escapeControls(`${place}  ${severity}: ${message}`)];
   const width = String(line).length;
-  const skipped = (lines[line - 1] ?? '').length > lineLengthMax ? Math.max(0, column - 1 - excerptLength / 2) : 0;
+  const skipped =
+    (lines[line - 1] ?? '').length > lineLengthMax
+      ? Math.max(0, column - 1 - excerptLength / 2)
+      : 0;
   for (const number of [line - 1, line]) {
     const source = lines[number - 1];
     if (number < 1 || source === undefined) continue;
-    out.push(`  ${String(number).padStart(width)} | ${visible(excerpt(source, number === line ? skipped : 0))}`.trimEnd());
+    out.push(
+      `  ${String(number).padStart(width)} | ${visible(excerpt(source, number === line ? skipped : 0))}`.trimEnd(),
+    );
   }
   if (line > 0) {
     const { endColumn = endOfWord(lines[line - 1] ?? '', column) } = finding;

@@ -140,7 +140,8 @@ function adviseOnMembers({ section, source, members, isProxy }: Store): Advice[]
   const count = new Set(all).size;
   const [first] = members;
   if (isProxy || first === undefined || count % 2 === 1) return [];
-  const losses = count === 2 ? 'no failure' : count === 4 ? '1 failure' : `${count / 2 - 1} failures`;
+  const losses =
+    count === 2 ? 'no failure' : count === 4 ? '1 failure' : `${count / 2 - 1} failures`;
   const message = `${count} members tolerate ${losses}, the same as ${count - 1}`;
   const hint = `use ${count - 1} or ${count + 1} members`;
   return [advice('even-members', first.url.at, message, hint)];

@@ -89,7 +89,9 @@ function adviseOnSecond(unit: TreeNode, before: TreeNode): Advice[] {
   if (content !== '' && known !== '' && content !== known) {
     // systemd reads /etc before /run.
     const isHidden = isOn(unit, 'runtime') && !isOn(before, 'runtime');
-    const which = isHidden ? 'that entry is used, because this one is "runtime"' : 'this entry is used';
+    const which = isHidden
+      ? 'that entry is used, because this one is "runtime"'
+      : 'this entry is used';
     return [
       { rule: 'unit-given-twice', at, message: `${where}, with different content: ${which}`, hint },
     ];
@@ -109,7 +111,14 @@ function adviseOnStart(unit: TreeNode, name: string, isNamed: (name: string) => 
   if (isOn(unit, 'mask')) {
     if (!/start/.test(command)) return [];
     const message = `${name} is masked and cannot be started: "${command}" fails`;
-    return [{ rule: 'masked-unit', at: placeOf(unit, 'command'), message, hint: 'remove "mask" or "command"' }];
+    return [
+      {
+        rule: 'masked-unit',
+        at: placeOf(unit, 'command'),
+        message,
+        hint: 'remove "mask" or "command"',
+      },
+    ];
   }
   if (content === '' || /\.(network|netdev|link)$/.test(name)) return [];
   const texts = [content, ...itemsOf(unit, 'drop_ins').map((one) => textOf(one, 'content'))];

@@ -82,7 +82,9 @@ function noVariable({ text }: ScalarNode): Words | undefined {
   if (part === undefined) return undefined;
   const plain = part.replace(/[{}]/g, '');
   const isMeant = /^\$(public|private)_ipv[46]$/.test(plain);
-  const hint = isMeant ? `write ${plain}, without braces` : `the supported variables are ${variables}`;
+  const hint = isMeant
+    ? `write ${plain}, without braces`
+    : `the supported variables are ${variables}`;
   return {
     rule: 'unknown-variable',
     part,

@@ -65,7 +65,8 @@ function changedContent(old: Effect, now: Effect, secrets: boolean): readonly st
   const isText = [a, b].every((bytes) => Buffer.from(bytes.toString()).equals(bytes));
   if (!isText) return [`binary content: ${a.length} bytes before, ${b.length} bytes now`];
   const isPrivate = [old, now].some(({ facts }) => /00$/.test(facts.get('mode') ?? ''));
-  if (isPrivate && !secrets) return ['the content differs (hidden, because only its owner may read it)'];
+  if (isPrivate && !secrets)
+    return ['the content differs (hidden, because only its owner may read it)'];
   const [before, after] = [linesOf(a), linesOf(b)];
   if (secrets) return changedLines(before, after);
   const shown = { before: withoutSecrets(before), after: withoutSecrets(after) };

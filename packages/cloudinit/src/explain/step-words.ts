@@ -18,8 +18,7 @@ const commands: Readonly<Record<string, (unit: string) => string>> = {
   reload: (unit) => `reloads ${unit}`,
   'try-restart': (unit) => `restarts ${unit} if it is running`,
   'reload-or-restart': (unit) => `reloads ${unit}, or restarts it`,
-  'reload-or-try-restart': (unit) =>
-    `reloads ${unit}, or restarts it if it is running`,
+  'reload-or-try-restart': (unit) => `reloads ${unit}, or restarts it if it is running`,
 };
 
 export function commandWords(command: string, unit: string): string {

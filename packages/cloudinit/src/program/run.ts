@@ -1,7 +1,14 @@
 // coreos-cloudinit as a function: flags in, user-data validated, or applied to the machine or below --root.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { TextEncodingError, TooLargeError, errorMessage, escapeControls, readLimitedSync, systemClock } from '@corral/kit';
+import {
+  TextEncodingError,
+  TooLargeError,
+  errorMessage,
+  escapeControls,
+  readLimitedSync,
+  systemClock,
+} from '@corral/kit';
 import { runProgram } from '@corral/units';
 import { allFindings } from '../check/check.js';
 import { renderPretty, shownFindings } from '../check/findings.js';
@@ -109,7 +116,9 @@ async function run(options: Arguments, io: Io, machine: Machine): Promise<number
   if (network === undefined) return 1;
   // The original is found on CoreOS only; here a slip on a laptop would rewrite the laptop.
   if (options.root === '' && !existsSync(join(machine.root, coreosFolder))) {
-    log(`this machine is not a CoreOS node (no ${coreosFolder}): specify a directory with -root=DIR`);
+    log(
+      `this machine is not a CoreOS node (no ${coreosFolder}): specify a directory with -root=DIR`,
+    );
     return 1;
   }
   const script = data.kind === 'script' ? plain : undefined;
@@ -186,7 +195,9 @@ async function readGiven(
     const bytes = readLimitedSync(place, userDataBytesMax);
     return { place, saved: readUserData(bytes), source: undefined };
   } catch (error) {
-    const known = [CloudinitError, TextEncodingError, TooLargeError].some((kind) => error instanceof kind);
+    const known = [CloudinitError, TextEncodingError, TooLargeError].some(
+      (kind) => error instanceof kind,
+    );
     surroundings.log(
       `${known ? `${place}: ` : 'Failed fetching user-data: '}${errorMessage(error)}`,
     );

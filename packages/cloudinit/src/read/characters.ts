@@ -16,7 +16,11 @@ const hiddenLineEnd = /[\u0085\u2028\u2029]/;
 const kinds: readonly Kind[] = [
   { pattern: /\t/, name: 'a tab', cure: 'indent with spaces', isText: true },
   { pattern: /[\u00a0\u202f]/, name: 'a no-break space', cure: 'use a regular space' },
-  { pattern: /[\u1680\u2000-\u200a\u205f\u3000]/, name: 'a special space', cure: 'use a regular space' },
+  {
+    pattern: /[\u1680\u2000-\u200a\u205f\u3000]/,
+    name: 'a special space',
+    cure: 'use a regular space',
+  },
   { pattern: hiddenLineEnd, name: 'a special line break', cure: 'use a regular line break' },
   { pattern: /[\u00ad\u180e\ufeff]|\p{Cf}/u, name: 'an invisible character', cure: 'delete it' },
   {

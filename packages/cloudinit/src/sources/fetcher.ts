@@ -1,6 +1,12 @@
 // HTTP as all sources use it: one question whether a service is there, and GET with retries for what it tells.
 // (coreos-cloudinit 1.9.3, pkg/http_client.go)
-import { TooLargeError, backoff, errorMessage, trustedCertificates, withoutPassword } from '@corral/kit';
+import {
+  TooLargeError,
+  backoff,
+  errorMessage,
+  trustedCertificates,
+  withoutPassword,
+} from '@corral/kit';
 import { httpExchange } from '@corral/kit/http';
 import type { HttpAnswer, HttpOptions } from '@corral/kit/http';
 import { CloudinitError } from '../read/errors.js';
@@ -45,7 +51,11 @@ export class Fetcher {
   }
 
   /** Throws CloudinitError E_NOT_FOUND for an answer of 4xx, else E_FETCH. */
-  async get(url: string, headers: Headers = {}, bytesMax: number = limits.metadataBytes): Promise<Buffer> {
+  async get(
+    url: string,
+    headers: Headers = {},
+    bytesMax: number = limits.metadataBytes,
+  ): Promise<Buffer> {
     const { clock, log } = this.#surroundings;
     const target = checked(url);
     const pauses = backoff({ firstMs: 100, maxMs: 5_000 });
@@ -54,7 +64,9 @@ export class Fetcher {
       const answer = await this.#ask(target, headers, bytesMax).catch((error: unknown) => {
         const cause = exceededLimit(error);
         if (cause !== undefined) {
-          throw new CloudinitError('E_FETCH', `${withoutPassword(url)}: ${cause.message}`, { cause });
+          throw new CloudinitError('E_FETCH', `${withoutPassword(url)}: ${cause.message}`, {
+            cause,
+          });
         }
         log(`Unable to fetch data: ${errorMessage(error)}`);
         return undefined;
@@ -83,7 +95,12 @@ export class Fetcher {
     }
   }
 
-  async #ask(url: string, headers: Headers, bytesMax: number, outer?: AbortSignal): Promise<HttpAnswer> {
+  async #ask(
+    url: string,
+    headers: Headers,
+    bytesMax: number,
+    outer?: AbortSignal,
+  ): Promise<HttpAnswer> {
     const late = new AbortController();
     const why = new Error(
       `${withoutPassword(url)} did not respond within ${timeoutMs / 1_000} seconds`,

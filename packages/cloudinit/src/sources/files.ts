@@ -15,7 +15,10 @@ export function readSourceFile(path: string, bytesMax: number): Buffer {
 }
 
 /** Undefined when there is none. */
-export function readIfThere(path: string, bytesMax: number = limits.metadataBytes): Buffer | undefined {
+export function readIfThere(
+  path: string,
+  bytesMax: number = limits.metadataBytes,
+): Buffer | undefined {
   try {
     return readSourceFile(path, bytesMax);
   } catch (error) {

@@ -101,7 +101,7 @@ coreos:
     expect(told(body)).toEqual([
       '4 writes unit web.service',
       '4 enables web.service, which has no effect: it has no [Install] section',
-      '14 changes job.service by 10-a.conf',
+      '14 adds drop-in 10-a.conf to job.service',
       '10 enables job.service, so it starts at boot',
       '15 masks fleet.service: nothing can start it',
       '4 starts web.service',

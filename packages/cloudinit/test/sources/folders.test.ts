@@ -192,7 +192,7 @@ describe('the command line of the kernel', () => {
 
       expect(code).toBe(1);
       expect(stderr).toContain(
-        '"proc-cmdline" is not available: cloud-config-url=URL does not exist in',
+        '"proc-cmdline" is not available: there is no cloud-config-url=URL in',
       );
       expect(stderr).toContain('No datasources available in time\n');
       expect(stderr.includes('with no value, ignoring.')).toBe(line === 'cloud-config-url');

@@ -16,11 +16,7 @@ function applyAt(product: string, flag: string, tool?: Readonly<Record<string, s
 }
 
 it.each([
-  [
-    'CloudSigma',
-    '-from-cloudsigma-metadata',
-    /on a serial port.*; pass the user-data with -from-/,
-  ],
+  ['CloudSigma', '-from-cloudsigma-metadata', /on a serial port.*; pass the user-data with -from-/],
   ['Laptop', '-from-cloudsigma-metadata', /this machine is not a CloudSigma server/],
   ['Laptop', '-from-vmware-guestinfo', /not a VMware guest; pass .* -from-vmware-ovf-env=FILE/],
   ['VMware7,1', '-from-vmware-guestinfo', /needs vmware-rpctool from open-vm-tools; pass /],

@@ -102,7 +102,8 @@ async function main(): Promise<void> {
     logger.info('Exiting...');
     if (!settings.cleansExit && removal !== undefined) {
       // Others keep what they have not made, also when the node behind it is gone.
-      const what = 'Routes to other nodes are left in place. Remove them before another flanneld takes over';
+      const what =
+        'Routes to other nodes are left in place. Remove them before another flanneld takes over';
       logger.info(what, { command: removal });
     }
     if (settings.cleansExit) {

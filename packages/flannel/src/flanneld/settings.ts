@@ -23,7 +23,10 @@ const flags = {
     '',
     'interface to use (IP or name) for communication with other nodes; if repeated, the first one found is used',
   ],
-  'iface-regex': ['', 'regular expression for the interface name or IP, used if no --iface is found'],
+  'iface-regex': [
+    '',
+    'regular expression for the interface name or IP, used if no --iface is found',
+  ],
   'public-ip': ['', 'IP at which other nodes reach this node (default: the IP of the interface)'],
   'subnet-file': ['/run/flannel/subnet.env', 'file to which the subnet and its MTU are written'],
   'ip-masq': [false, 'setup IP masquerade rule for traffic destined outside of the network'],
@@ -71,12 +74,7 @@ const refusals = {
   'flanneld reports its health to systemd and in its log': ['healthz-ip', 'healthz-port'],
   'networks are IPv4 only': ['public-ipv6'],
   '--iface and --iface-regex select the interface': ['iface-can-reach'],
-  'there is a single log, on stderr': [
-    'log_dir',
-    'stderrthreshold',
-    'log_backtrace_at',
-    'vmodule',
-  ],
+  'there is a single log, on stderr': ['log_dir', 'stderrthreshold', 'log_backtrace_at', 'vmodule'],
 } as const;
 
 const missing: ReadonlyMap<string, string> = new Map(
@@ -86,7 +84,10 @@ const missing: ReadonlyMap<string, string> = new Map(
 const missingSwitches = ['watch-networks', 'kube-subnet-mgr', 'set-node-network-unavailable'];
 
 export type FlanneldSettings = Readonly<
-  Record<Exclude<Name, Switch | 'v' | 'iptables-resync' | 'config-timeout' | 'config-patience'>, string>
+  Record<
+    Exclude<Name, Switch | 'v' | 'iptables-resync' | 'config-timeout' | 'config-patience'>,
+    string
+  >
 > & {
   readonly ipMasq: boolean;
   readonly forwardRules: boolean;
@@ -191,7 +192,9 @@ function unheededIn(
   const images = Object.keys(environment).filter((name) => ofImage.test(name));
   return [
     ...overridden,
-    ...images.map((name) => `${name} is ignored: this flanneld does not run from a container image`),
+    ...images.map(
+      (name) => `${name} is ignored: this flanneld does not run from a container image`,
+    ),
   ];
 }
 
@@ -202,7 +205,9 @@ function variableOf(name: string): string {
 function secondsOf(name: Name, text: string): number {
   const seconds = Number(text);
   if (Number.isInteger(seconds) && seconds > 0 && seconds <= 86_400) return seconds;
-  throw refused(`${name} is ${JSON.stringify(text)}, but must be a number of seconds from 1 to 86400`);
+  throw refused(
+    `${name} is ${JSON.stringify(text)}, but must be a number of seconds from 1 to 86400`,
+  );
 }
 
 function usage(): string {

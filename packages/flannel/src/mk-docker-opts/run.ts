@@ -1,6 +1,13 @@
 // mk-docker-opts: the options of a Docker engine, from the file that flanneld writes.
 import { parseArgs } from 'node:util';
-import { TooLargeError, decodeText, errorMessage, readLimitedSync, replaceFile, systemErrorCode } from '@corral/kit';
+import {
+  TooLargeError,
+  decodeText,
+  errorMessage,
+  readLimitedSync,
+  replaceFile,
+  systemErrorCode,
+} from '@corral/kit';
 import { dockerOptions } from '../docker-options.js';
 import { FlannelError } from '../errors.js';
 import { parseSubnetFile, subnetFileBytesMax } from '../subnet-file.js';

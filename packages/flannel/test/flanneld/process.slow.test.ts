@@ -139,7 +139,7 @@ it('programs end with 1 and the reason when they cannot work', async () => {
   expect(await Promise.all(texts)).toEqual([
     'Failed to create NetworkManager: error looking up interface nope: route ip+net: no such network interface\n',
     expect.stringMatching(
-      /^mk-docker-opts: .*none\ does not exist. flanneld writes it once this machine acquired a subnet\n$/,
+      /^mk-docker-opts: .*none does not exist\. flanneld writes it once this machine has a subnet\n$/,
     ),
   ]);
 });

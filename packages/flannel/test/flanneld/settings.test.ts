@@ -69,9 +69,15 @@ describe('the settings of flanneld', () => {
 
   it.each([
     [['-listen=:1', '-remote=a:1'], '--listen and --remote are mutually exclusive'],
-    [['-networks=a,b'], '--networks is not supported: a node can be in only one network. Remove the flag'],
+    [
+      ['-networks=a,b'],
+      '--networks is not supported: a node can be in only one network. Remove the flag',
+    ],
     [['-ip-masq=yes'], 'ip-masq is "yes", but must be true or false'],
-    [['-iptables-resync=0'], 'iptables-resync is "0", but must be a number of seconds from 1 to 86400'],
+    [
+      ['-iptables-resync=0'],
+      'iptables-resync is "0", but must be a number of seconds from 1 to 86400',
+    ],
     [
       ['-kube-subnet-mgr'],
       '--kube-subnet-mgr is not supported: leases and configuration are stored in etcd. Remove the flag',

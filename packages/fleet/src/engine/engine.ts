@@ -78,7 +78,9 @@ export class Engine {
     if (leadership.isLeading !== this.#wasLeading) {
       this.#wasLeading = leadership.isLeading;
       this.metrics.leads(this.#wasLeading ? clock.wallTime() : undefined);
-      logger.info(this.#wasLeading ? 'this engine is the leader' : 'this engine is no longer the leader');
+      logger.info(
+        this.#wasLeading ? 'this engine is the leader' : 'this engine is no longer the leader',
+      );
     }
     const cluster = view.latest;
     if (cluster === undefined) return;

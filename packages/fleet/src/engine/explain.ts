@@ -37,7 +37,8 @@ export function whyUnplaced(job: Job, cluster: Cluster, placement: Placement): s
   const reasons = new Map<string, string[]>();
   for (const candidate of placement.candidates) {
     const reason =
-      obstacle(job, candidate, { cluster, placement }) ?? 'a unit that it needs cannot be placed there';
+      obstacle(job, candidate, { cluster, placement }) ??
+      'a unit that it needs cannot be placed there';
     const ids = reasons.get(reason) ?? [];
     reasons.set(reason, ids);
     ids.push(shortId(candidate.machine.id));
@@ -77,7 +78,8 @@ function summaryOf(job: Job, { snapshot, placement, machines }: Found): string {
   }
   const next = placement.targets.get(job.name);
   if (target !== undefined && next === target) return `it is on ${shortId(target)}`;
-  const engine = snapshot.lease === undefined ? ' once an engine is elected leader; there is no leader now' : '';
+  const engine =
+    snapshot.lease === undefined ? ' once an engine is elected leader; there is no leader now' : '';
   return `it will be placed on ${shortId(next ?? '')}${engine}`;
 }
 

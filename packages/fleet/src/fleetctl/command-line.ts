@@ -117,7 +117,8 @@ function fullName(word: string): string {
   if (commands[word] !== undefined) return word;
   const [only, ...more] = Object.keys(commands).filter((name) => name.startsWith(word));
   if (only === undefined) throw usage(`unknown command ${JSON.stringify(word)}`);
-  if (more.length > 0) throw usage(`${word} is ambiguous: it could be ${[only, ...more].join(' or ')}`);
+  if (more.length > 0)
+    throw usage(`${word} is ambiguous: it could be ${[only, ...more].join(' or ')}`);
   return only;
 }
 

@@ -185,7 +185,13 @@ export const commands: Readonly<Record<string, Command>> = {
     summary: 'Print the log of a unit',
     words: 'UNIT',
     flags: [
-      { name: 'lines', short: 'n', value: 'number', fallback: '10', usage: 'number of log lines to print' },
+      {
+        name: 'lines',
+        short: 'n',
+        value: 'number',
+        fallback: '10',
+        usage: 'number of log lines to print',
+      },
       { name: 'follow', short: 'f', usage: 'keep printing new log lines' },
       {
         name: 'output',
@@ -201,7 +207,8 @@ export const commands: Readonly<Record<string, Command>> = {
   ssh: {
     summary: 'Log in to a machine, or run a command there',
     words: '{MACHINE|UNIT} [COMMAND...]',
-    description: 'MACHINE is a prefix of a machine ID. A unit name selects the machine of that unit.',
+    description:
+      'MACHINE is a prefix of a machine ID. A unit name selects the machine of that unit.',
     flags: [
       { name: 'machine', short: 'm', value: 'text', usage: 'connect to the machine with this ID' },
       { name: 'unit', short: 'u', value: 'text', usage: 'connect to the machine of this unit' },

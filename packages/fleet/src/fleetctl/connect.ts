@@ -17,7 +17,8 @@ export async function connect(flags: Flags, io: Io, command: string): Promise<Fl
   const driver = driverOf(flags, url);
   const tls = flags.text('endpoint').includes('https:') ? readTls(flags, io) : {};
   if (driver === 'etcd') {
-    if (flags.text('tunnel') !== '') throw new Error('--tunnel works only with fleetd, not with --driver=etcd');
+    if (flags.text('tunnel') !== '')
+      throw new Error('--tunnel works only with fleetd, not with --driver=etcd');
     const { connectRegistry } = await import('./connect-registry.js');
     return connectRegistry(flags, io, tls);
   }
@@ -43,7 +44,8 @@ export async function connect(flags: Flags, io: Io, command: string): Promise<Fl
 }
 
 async function throughTunnel(flags: Flags, io: Io, url: URL): Promise<Tunnel> {
-  if (url.protocol === 'https:') throw new Error('--tunnel supports only unix:// and http:// endpoints');
+  if (url.protocol === 'https:')
+    throw new Error('--tunnel supports only unix:// and http:// endpoints');
   const { openTunnel } = await import('./tunnel.js');
   const port = url.port === '' ? '80' : url.port;
   const target = isSocket(url) ? decodeURIComponent(url.pathname) : `${url.hostname}:${port}`;
@@ -72,7 +74,8 @@ function readEndpoint(text: string): URL {
 function driverOf(flags: Flags, url: URL): 'API' | 'etcd' {
   const given = flags.text('driver');
   if (given === 'API' || given === 'etcd') return given;
-  if (given !== '') throw new Error(`unrecognized driver ${JSON.stringify(given)}: use API or etcd`);
+  if (given !== '')
+    throw new Error(`unrecognized driver ${JSON.stringify(given)}: use API or etcd`);
   const isEtcd = ['2379', '4001'].includes(url.port) || !flags.isOn('experimental-api');
   return isEtcd ? 'etcd' : 'API';
 }

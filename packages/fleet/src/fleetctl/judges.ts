@@ -49,7 +49,8 @@ export class Judges {
     if (state === undefined) return waiting(`has no state on ${place} yet`);
     const { activeState, subState, loadState, hash } = state;
     const shown = `${activeState} (${subState})`;
-    if (hash !== '' && hash !== unit.file.hash) return waiting(`still has its old unit file on ${place}`);
+    if (hash !== '' && hash !== unit.file.hash)
+      return waiting(`still has its old unit file on ${place}`);
     if (running.includes(activeState) && loadState === 'loaded') return done;
     if (changing.includes(activeState)) return waiting(`is ${shown} on ${place}`);
     const isNew = activeState === 'failed' && this.#before.get(name) !== 'failed';
@@ -104,7 +105,9 @@ export class Judges {
   async #unplaced({ name, machineId }: UnitView): Promise<Verdict> {
     if (machineId === undefined) {
       const why = (await this.#fleet.explain(name))?.summary;
-      return waiting(`has no machine: ${why ?? 'no machine matches, or no fleetd is scheduling units'}`);
+      return waiting(
+        `has no machine: ${why ?? 'no machine matches, or no fleetd is scheduling units'}`,
+      );
     }
     return waiting(`has not been loaded by ${await this.#names.of(machineId)} yet`);
   }

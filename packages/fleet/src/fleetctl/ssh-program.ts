@@ -13,7 +13,9 @@ export function runSsh(
   const sharesMachine = host === homeFrom(dial) || dialMapFrom(dial)(host) !== host;
   if (!sharesMachine) return runProgram(sshWords(flags, host, ...more));
   const why = 'process nodes have no sshd';
-  stderr(`${why}, so ssh to ${host} would reach the host instead. Use corral shell or corral exec\n`);
+  stderr(
+    `${why}, so ssh to ${host} would reach the host instead. Use corral shell or corral exec\n`,
+  );
   return Promise.resolve(1);
 }
 

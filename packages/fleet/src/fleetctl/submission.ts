@@ -61,7 +61,8 @@ export async function submitUnits(context: Context): Promise<readonly string[] |
 async function planUnit(context: Context, word: string): Promise<Plan | string> {
   const name = unitNameOf(word);
   const nameProblem = unitNameProblem(name);
-  if (nameProblem !== undefined) return `${JSON.stringify(word)} is not a valid unit name: ${nameProblem}`;
+  if (nameProblem !== undefined)
+    return `${JSON.stringify(word)} is not a valid unit name: ${nameProblem}`;
   const known = await context.fleet.unit(name);
   if (known !== undefined) return planKnown(context, word, known);
   const file = await textOfNew(context, word);
@@ -146,7 +147,10 @@ type LocalFile = {
 };
 
 /** The file that a word names, or that of its template beside it; a text says why it cannot be read. */
-async function findFile(word: string, signal: AbortSignal): Promise<LocalFile | string | undefined> {
+async function findFile(
+  word: string,
+  signal: AbortSignal,
+): Promise<LocalFile | string | undefined> {
   const path = withUnitType(word);
   const { instance = '', template = '' } = splitUnitName(unitNameOf(word));
   const own = await readUnitFile(path, false, signal);
@@ -154,7 +158,11 @@ async function findFile(word: string, signal: AbortSignal): Promise<LocalFile | 
   return readUnitFile(join(dirname(path), template), true, signal);
 }
 
-async function readUnitFile(path: string, isTemplate: boolean, signal: AbortSignal): Promise<LocalFile | string | undefined> {
+async function readUnitFile(
+  path: string,
+  isTemplate: boolean,
+  signal: AbortSignal,
+): Promise<LocalFile | string | undefined> {
   try {
     const text = decodeText(await readUnitBytes(path, signal));
     return { path, file: unitFile(parseUnitText(text)), isTemplate };

@@ -92,10 +92,15 @@ function configFrom(file: string | undefined, environment: Environment): FleetdC
   const seconds = (key: Key): number => secondsOf(values[key]) * 1_000;
   const flag = (key: Key): boolean => booleanOf(values[key]);
   if (flag('systemd_user')) {
-    throw refused(values.systemd_user, 'only the system instance of systemd is supported. Remove this setting');
+    throw refused(
+      values.systemd_user,
+      'only the system instance of systemd is supported. Remove this setting',
+    );
   }
   const more = [
-    ...(flag('enable_grpc') ? ['enable_grpc is ignored: states are reported only to the registry'] : []),
+    ...(flag('enable_grpc')
+      ? ['enable_grpc is ignored: states are reported only to the registry']
+      : []),
     ...(values.units_directory.text.replace(/\/*$/, '/') === '/run/fleet/units/'
       ? []
       : ['units_directory is ignored: units are kept in /run/fleet/units/']),

@@ -35,9 +35,12 @@ export class FenceFile implements FenceMemory {
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing) {
-        this.#logger.warn('cannot update the fence file; the next fleetd will not know when to stop units', {
-          error: errorMessage(error),
-        });
+        this.#logger.warn(
+          'cannot update the fence file; the next fleetd will not know when to stop units',
+          {
+            error: errorMessage(error),
+          },
+        );
       }
       this.#isFailing = true;
     }

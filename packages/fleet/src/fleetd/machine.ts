@@ -18,7 +18,9 @@ function readText(file: string): string {
   try {
     return readLimitedSync(file, idFileBytesMax).toString();
   } catch (error) {
-    throw noMachineId(error instanceof TooLargeError ? `${file}: ${error.message}` : errorMessage(error));
+    throw noMachineId(
+      error instanceof TooLargeError ? `${file}: ${error.message}` : errorMessage(error),
+    );
   }
 }
 

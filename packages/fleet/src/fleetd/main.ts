@@ -120,7 +120,9 @@ async function reload(): Promise<void> {
     running = new Fleetd(options);
     logger.info('reloaded the settings');
   } catch (error) {
-    logger.error('cannot reload the settings; keeping the old ones', { error: errorMessage(error) });
+    logger.error('cannot reload the settings; keeping the old ones', {
+      error: errorMessage(error),
+    });
   }
 }
 

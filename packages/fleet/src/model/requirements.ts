@@ -114,7 +114,8 @@ function expand(text: string, name: string): string {
 
 function peer({ option, text }: Item, mistakes: string[]): string {
   const problem = unitNameProblem(text.replaceAll('%i', 'i'));
-  if (problem !== undefined) mistakes.push(`${option}= has an invalid unit name: ${quote(text)}: ${problem}`);
+  if (problem !== undefined)
+    mistakes.push(`${option}= has an invalid unit name: ${quote(text)}: ${problem}`);
   return text;
 }
 

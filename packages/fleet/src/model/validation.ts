@@ -31,7 +31,9 @@ function problemOfText(options: readonly UnitOption[]): string | undefined {
   try {
     const read = unitFile(parseUnitText(file.text));
     const isSame = read.hash === file.hash && read.options.length === options.length;
-    return isSame ? undefined : 'an option contains a character that is not allowed at that position in a unit file';
+    return isSame
+      ? undefined
+      : 'an option contains a character that is not allowed at that position in a unit file';
   } catch (error) {
     return errorMessage(error);
   }

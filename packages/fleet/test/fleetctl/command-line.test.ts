@@ -30,7 +30,10 @@ describe('a command line', () => {
 
   it.each([
     ['bogus', 'unknown command "bogus". See fleetctl --help'],
-    ['list-unit', 'list-unit is ambiguous: it could be list-units or list-unit-files. See fleetctl --help'],
+    [
+      'list-unit',
+      'list-unit is ambiguous: it could be list-units or list-unit-files. See fleetctl --help',
+    ],
     ['cat --bogus', 'unknown flag --bogus. See fleetctl --help'],
     ['cat --replace', 'cat has no flag --replace. See fleetctl cat --help'],
     ['--endpoint', '--endpoint needs a value. See fleetctl --help'],

@@ -65,7 +65,7 @@ describe('an endpoint', () => {
 
     const ran = await fleetctl(['--endpoint', `http://${place}`, 'list-units']);
 
-    expect(ran.stderr).toContain('answered 200 with "<html>"');
+    expect(ran.stderr).toContain('returned 200 with "<html>"');
   });
 
   it('that gives no answer is an error with a code', async () => {

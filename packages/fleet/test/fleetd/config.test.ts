@@ -117,7 +117,11 @@ describe('settings', () => {
     ['FLEET_ETCD_REQUEST_TIMEOUT', '1s', '"1s" is not a number of seconds'],
     ['FLEET_DISABLE_ENGINE', 'yes', '"yes" must be true or false'],
     ['FLEET_ETCD_CAFILE', '/no/ca', 'cannot read /no/ca: ENOENT'],
-    ['FLEET_SYSTEMD_USER', 'true', 'only the system instance of systemd is supported. Remove this setting'],
+    [
+      'FLEET_SYSTEMD_USER',
+      'true',
+      'only the system instance of systemd is supported. Remove this setting',
+    ],
   ])('that mean nothing stop the start: %s=%s', (name, value, why) => {
     expect(() => configOf('', { [name]: value })).toThrow(
       expect.objectContaining({

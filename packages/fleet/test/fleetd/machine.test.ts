@@ -15,7 +15,7 @@ describe('the id of a machine', () => {
 
   it.each([
     ['', 'is empty'],
-    ['a/b', 'has "a/b"'],
+    ['a/b', 'contains "a/b"'],
   ])('cannot be %j', (text, why) => {
     const file = join(newFolder(), 'id');
     writeFileSync(file, text);

@@ -80,13 +80,16 @@ describe('readRequirements', () => {
   });
 
   it.each([
-    ['MachineMetadata=a=b c=d', 'must be KEY=VALUE, but is "a=b c=d". Put each pair on its own line'],
+    [
+      'MachineMetadata=a=b c=d',
+      'must be KEY=VALUE, but is "a=b c=d". Put each pair on its own line',
+    ],
     ['MachineMetadata=region', 'must be KEY=VALUE, but is "region"'],
     ['MachineMetadata=region=', 'must be KEY=VALUE, but is "region="'],
     ['MachineMetadata=', 'has no value'],
-    ['MachineOf=web', 'is not a valid unit name: "web": unit name must contain "."'],
+    ['MachineOf=web', 'has an invalid unit name: "web": unit name must contain "."'],
     ['Conflicts=web@[.service', 'has a malformed pattern: "web@[.service"'],
-    ['Global=maybe', 'must be true or false: "maybe"'],
+    ['Global=maybe', 'must be true or false, but is "maybe"'],
   ])('names the mistake in %s', (line, mistake) => {
     expect(read('a.service', line).mistakes).toEqual([expect.stringContaining(mistake)]);
   });

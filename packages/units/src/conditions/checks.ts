@@ -36,11 +36,11 @@ export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['PathIsSymbolicLink', ofPlace('a symbolic link', (_, asked) => isLink(asked))],
   ['PathIsMountPoint', ofPlace('a mount point', isMountPoint)],
   ['FileNotEmpty', ofPlace('a non-empty file', (place) => statSync(place).size > 0)],
-  ['FileIsExecutable', ofPlace('an executable file', (place) => (statSync(place).mode & 0o111) !== 0)],
   [
-    'DirectoryNotEmpty',
-    ofPlace('a non-empty directory', (place) => readdirSync(place).length > 0),
+    'FileIsExecutable',
+    ofPlace('an executable file', (place) => (statSync(place).mode & 0o111) !== 0),
   ],
+  ['DirectoryNotEmpty', ofPlace('a non-empty directory', (place) => readdirSync(place).length > 0)],
   ['Host', ofFact('the host name', (subject, { hostname }) => hostname === subject)],
   // The manager of a node is root's, whoever runs the cluster.
   ['User', ofFact('the user', (subject) => ['root', '0', '@system'].includes(subject))],

@@ -1,11 +1,5 @@
 // Unit files below a root: search path, masks, templates, drop-ins. (systemd.unit(5))
-import {
-  lstatSync,
-  mkdirSync,
-  readdirSync,
-  readlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { lstatSync, mkdirSync, readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
 import { TextEncodingError, decodeText, errorMessage } from '@corral/kit';
 import { readNodeFile } from './limited.js';

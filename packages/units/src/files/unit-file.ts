@@ -61,7 +61,8 @@ export function parseUnitFile(
     }
     line = [...before, line].join(' ').trim();
     if (line.startsWith('[')) {
-      if (!line.endsWith(']')) throw broken(file, start + 1, `"${line}" is not a valid [Section] header`);
+      if (!line.endsWith(']'))
+        throw broken(file, start + 1, `"${line}" is not a valid [Section] header`);
       section = line.slice(1, -1);
       continue;
     }

@@ -139,7 +139,9 @@ class SocketEvents implements PolledEvents {
   async open(): Promise<void> {
     const { triggered } = this.#parts;
     if (triggered.activity.isUp) {
-      throw new Error(`${triggered.name} is already running and cannot receive the sockets: stop it first`);
+      throw new Error(
+        `${triggered.name} is already running and cannot receive the sockets: stop it first`,
+      );
     }
     const opened = await Promise.allSettled(
       this.#options.addresses.map((address) => this.#open(address)),

@@ -184,11 +184,7 @@ function readValue(text: string, at: number): readonly [string, number] {
       kept = value.length;
     } else if (char === '\n') {
       break;
-    } else if (
-      (char === '"' || char === "'") &&
-      filled <= kept &&
-      isStart(text, at, i)
-    ) {
+    } else if ((char === '"' || char === "'") && filled <= kept && isStart(text, at, i)) {
       quote = char;
     } else {
       value += char;

@@ -82,7 +82,8 @@ function unknownOption(
 ): string {
   const option = `${key}= in [${section}] is ignored`;
   if (ignored.has(key)) return `${option}: process nodes do not support it`;
-  if (actions.has(key)) return `${option}: a unit cannot shut down or reboot a process node this way`;
+  if (actions.has(key))
+    return `${option}: a unit cannot shut down or reboot a process node this way`;
   if (!/^[A-Za-z]+$/.test(key))
     return `"${key}=${value}" is ignored: it is not an option${perhapsContinued(before)}`;
   return `${option}: ${placeOfOption(key, sections) ?? 'there is no such option here'}`;
@@ -119,6 +120,9 @@ export function ignoredNames({
     .filter((name) => !name.includes('%') && !isUnitName(name))
     .map((name) => {
       const hint = name.includes(',') ? 'Separate names with spaces' : 'The unit type is missing';
-      return { name, message: `"${name}" in ${key}= is ignored: it is not a valid unit name. ${hint}` };
+      return {
+        name,
+        message: `"${name}" in ${key}= is ignored: it is not a valid unit name. ${hint}`,
+      };
     });
 }

@@ -56,7 +56,8 @@ function findUser(root: string, user: string): Account {
 function findLine(root: string, file: string, wanted: string): readonly string[] | undefined {
   const place = resolveBelow(root, file);
   if (!isThere(place)) return undefined;
-  const lines = readNodeFile(place, file).toString()
+  const lines = readNodeFile(place, file)
+    .toString()
     .split('\n')
     .map((line) => line.split(':'))
     .filter(([name, , id]) => name !== '' && isNumber(id ?? ''));
@@ -70,5 +71,8 @@ function isNumber(text: string): boolean {
 function unknown(option: 'User' | 'Group', name: string): CannotRun {
   const [what, code] = option === 'User' ? (['USER', 217] as const) : (['GROUP', 216] as const);
   const cure = 'Add it to the cloud-config, under users';
-  return new CannotRun(what, `${option}=${name} does not exist on this node (${code}/${what}). ${cure}`);
+  return new CannotRun(
+    what,
+    `${option}=${name} does not exist on this node (${code}/${what}). ${cure}`,
+  );
 }

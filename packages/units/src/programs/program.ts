@@ -29,8 +29,7 @@ export function surroundingsOf({ env, stdout, stderr }: NodeJS.Process): Surroun
   };
 }
 
-export const noNode =
-  'this program works only inside a Corral process node';
+export const noNode = 'this program works only inside a Corral process node';
 
 type Option = {
   readonly type: 'string' | 'boolean';

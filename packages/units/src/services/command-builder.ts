@@ -251,7 +251,10 @@ export class CommandBuilder {
       if (!isThere(place) && isOptional) continue;
       if (!isThere(place)) {
         const why = `${this.#options.name}: EnvironmentFile=${path} does not exist`;
-        throw new UnitError('E_UNIT_START', `${why}. Create it, or write -${path} if it is optional`);
+        throw new UnitError(
+          'E_UNIT_START',
+          `${why}. Create it, or write -${path} if it is optional`,
+        );
       }
       for (const [name, value] of parseEnvironmentFile(readText(place, path))) {
         environment[name] = value;

@@ -389,7 +389,8 @@ export class RunningService {
       this.#hadToKill ||= isLate;
       if (isStop) this.state.set('deactivating', 'stop-sigkill');
     });
-    if (!isGone) this.#options.logger.warn('some processes are still running', { unit: this.#options.name });
+    if (!isGone)
+      this.#options.logger.warn('some processes are still running', { unit: this.#options.name });
   }
 
   /** A call, since a stop may come while a start waits. */

@@ -176,7 +176,9 @@ export class Supervisor {
     }
     for (const { name, result } of jobs.values()) {
       if (result === undefined)
-        this.#options.logger.warn('unit is still starting; the boot continues without it', { unit: name });
+        this.#options.logger.warn('unit is still starting; the boot continues without it', {
+          unit: name,
+        });
     }
   }
 

@@ -16,11 +16,15 @@ it('ConditionFirstBoot= holds at the first boot of a node, and at no other', asy
 
   await boot();
   expect(node.reasonOf('a.service')).toBeUndefined();
-  expect(node.reasonOf('b.service')).toMatch(/^this is the first boot of the node, so ConditionFirstBoot= is not met/);
+  expect(node.reasonOf('b.service')).toMatch(
+    /^this is the first boot of the node, so ConditionFirstBoot= is not met/,
+  );
   await node.supervisor.stopAll();
   await boot();
 
-  expect(node.reasonOf('a.service')).toMatch(/^this is not the first boot of the node, so ConditionFirstBoot= is not met/);
+  expect(node.reasonOf('a.service')).toMatch(
+    /^this is not the first boot of the node, so ConditionFirstBoot= is not met/,
+  );
   expect(node.reasonOf('b.service')).toBeUndefined();
 });
 

@@ -22,7 +22,10 @@ it('a drop-in may have more options and names than a call has arguments', async 
   await using node = nodeRoot();
   node.put('etc/systemd/system/a.service', service);
   const names = `[Unit]\nAfter=${'a '.repeat(200_000)}\n`;
-  node.put('etc/systemd/system/a.service.d/10.conf', `${names}[Service]\n${'Nice=x\n'.repeat(200_000)}`);
+  node.put(
+    'etc/systemd/system/a.service.d/10.conf',
+    `${names}[Service]\n${'Nice=x\n'.repeat(200_000)}`,
+  );
 
   const loaded = loadUnit(node.path, 'a.service');
 

@@ -226,7 +226,7 @@ it('says with its line what does not count', async () => {
     `${file}:5: ExecStart= in [Timer] is ignored: there is no such option here`,
     `${file}:6: OnClander= in [Timer] is ignored: there is no such option here`,
     `${file}:3: OnCalendar=dayly is ignored: expected a time such as daily or Mon..Fri 8:00`,
-    `${file}:4: Unit=b.timer is ignored: a timer cannot start another timer It starts a.service`,
+    `${file}:4: Unit=b.timer is ignored: a timer cannot start another timer. It starts a.service instead`,
   ]);
 });
 

@@ -113,7 +113,10 @@ describe('the start of a service', () => {
     ],
     ['[Service]\nExecStart=/a\nWorkingDirectory=/none\n', 'WorkingDirectory=/none does not exist'],
     ['[Service]\nExecStart=/a %z\n', 'unknown specifier %z'],
-    ['[Service\nExecStart=/a\n', '/etc/systemd/system/a.service:1: "[Service" is not a valid [Section] header'],
+    [
+      '[Service\nExecStart=/a\n',
+      '/etc/systemd/system/a.service:1: "[Service" is not a valid [Section] header',
+    ],
     [
       '[service]\nExecStart=/a\n',
       'nothing to start. /etc/systemd/system/a.service:2: [service] and all its options are ignored: it should be [Service]',

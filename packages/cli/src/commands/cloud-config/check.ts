@@ -10,7 +10,13 @@ import {
   shownFindings,
 } from '@corral/cloudinit';
 import type { Check, CheckedFile, Release } from '@corral/cloudinit';
-import { ClusterError, TextEncodingError, TooLargeError, escapeControls, exitCodes } from '@corral/kit';
+import {
+  ClusterError,
+  TextEncodingError,
+  TooLargeError,
+  escapeControls,
+  exitCodes,
+} from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { show, colours } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
@@ -37,7 +43,8 @@ export async function runCheck(
   const rules = releaseOf(flags.rules);
   const form = forms.find((one) => one === output);
   if (form === undefined) throw new UsageError(`-o ${output}: must be one of ${forms.join(', ')}`);
-  if (names.filter((name) => name === '-').length > 1) throw new UsageError('stdin ("-") can be given only once');
+  if (names.filter((name) => name === '-').length > 1)
+    throw new UsageError('stdin ("-") can be given only once');
   const files: CheckedUserFile[] = [];
   const isOnly = names.length === 1;
   for (const name of names) files.push(await checkFile(name, { strict, rules, isOnly }, context));
@@ -81,7 +88,8 @@ async function checkFile(
 
 /** Bytes that are no text are a mistake in the file, too; undefined for a file that is not there. */
 function unreadable(cause: unknown): Check | undefined {
-  if (cause instanceof TooLargeError) return invalid(cause.message, { line: 1, column: 1 }, 'limit');
+  if (cause instanceof TooLargeError)
+    return invalid(cause.message, { line: 1, column: 1 }, 'limit');
   if (!(cause instanceof TextEncodingError) && !(cause instanceof CloudinitError)) return undefined;
   const { line = 1, column = 1 } = cause.details as {
     readonly line?: number;
@@ -90,7 +98,11 @@ function unreadable(cause: unknown): Check | undefined {
   return invalid(cause.message.replace(/^line \d+, column \d+: /, ''), { line, column });
 }
 
-function invalid(message: string, { line, column } = { line: 0, column: 0 }, rule: 'syntax' | 'limit' = 'syntax'): Check {
+function invalid(
+  message: string,
+  { line, column } = { line: 0, column: 0 },
+  rule: 'syntax' | 'limit' = 'syntax',
+): Check {
   const place = { line, column, referenceLine: line };
   const finding = {
     rule,

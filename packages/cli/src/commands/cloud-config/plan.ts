@@ -185,7 +185,9 @@ function notesOf({ steps, units }: FilePlan): ReadonlyMap<number, readonly strin
 function othersOf({ steps, units }: FilePlan): readonly string[] {
   const last = lastStepOfUnits(steps);
   const needed = new Set(
-    units.flatMap(({ reason = '' }) => [...reason.matchAll(/needs ([^\s,]+)/g)].map(([, name]) => name)),
+    units.flatMap(({ reason = '' }) =>
+      [...reason.matchAll(/needs ([^\s,]+)/g)].map(([, name]) => name),
+    ),
   );
   return units
     .filter(({ name }) => !last.has(name) && !needed.has(name))
@@ -196,7 +198,9 @@ function othersOf({ steps, units }: FilePlan): readonly string[] {
 function lastStepOfUnits(steps: readonly ExplainedStep[]): ReadonlyMap<string, number> {
   const others = ['user', 'ssh-keys', 'file', 'hostname'];
   return new Map(
-    steps.flatMap(({ kind, subject }, index) => (others.includes(kind) ? [] : [[subject, index] as const])),
+    steps.flatMap(({ kind, subject }, index) =>
+      others.includes(kind) ? [] : [[subject, index] as const],
+    ),
   );
 }
 
@@ -227,7 +231,10 @@ const place = /(\/(?:etc|run)\/systemd\/[^\s:]+):(\d+)/g;
  * The function replaces "/etc/systemd/system/UNIT:LINE" with "FILE:LINE" where the file contains that line verbatim,
  * since that is where its author fixes it.
  */
-function placeTranslator({ file, text: source }: UserFile, written: Written): (text: string) => string {
+function placeTranslator(
+  { file, text: source }: UserFile,
+  written: Written,
+): (text: string) => string {
   const numbers = new Map<string, number[]>();
   for (const [index, line] of source.split('\n').entries()) {
     const known = numbers.get(line.trim()) ?? [];

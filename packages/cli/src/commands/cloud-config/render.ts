@@ -25,7 +25,10 @@ export async function runRender(name: string, flags: RenderFlags, context: Conte
   }
   const missing = unresolvedNames(file.text, addresses);
   if (missing.length > 0 && !isQuiet) {
-    tell(context, `warning: ${missing.join(', ')} has no value and is replaced with an empty string\n`);
+    tell(
+      context,
+      `warning: ${missing.join(', ')} has no value and is replaced with an empty string\n`,
+    );
   }
   if (flags.to === undefined) {
     const text = substitute(file.text, addresses);

@@ -1,7 +1,13 @@
 // The cloud-configs that a command is given: read from a file or from stdin, with addresses in place.
 import { isIPv4 } from 'node:net';
 import { resolve } from 'node:path';
-import { checkUserData, parseUserData, substitute, readUserData, userDataBytesMax } from '@corral/cloudinit';
+import {
+  checkUserData,
+  parseUserData,
+  substitute,
+  readUserData,
+  userDataBytesMax,
+} from '@corral/cloudinit';
 import type { Addresses, CloudConfig, SavedText } from '@corral/cloudinit';
 import {
   ClusterError,
@@ -59,7 +65,7 @@ export async function readUserFile(name: string, context: Context): Promise<Requ
 }
 
 async function bytesOf(name: string, { ends, folder }: Context): Promise<Buffer> {
-  if (name === '') throw new UsageError("the file name is empty");
+  if (name === '') throw new UsageError('the file name is empty');
   if (name !== '-') return readLimited(resolve(folder, name), userDataBytesMax);
   if (ends.stdin === undefined) throw new UsageError('-: stdin is not available');
   return collectLimited(ends.stdin, userDataBytesMax);

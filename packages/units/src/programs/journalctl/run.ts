@@ -33,7 +33,8 @@ export function runJournalctl(
 ): Promise<number> {
   return runProgramOf('journalctl', surroundings, async () => {
     const { values, positionals } = parseWords(words, options);
-    if (positionals.length > 0) throw new UsageError(`matching by field is not supported: ${positionals[0]}`);
+    if (positionals.length > 0)
+      throw new UsageError(`matching by field is not supported: ${positionals[0]}`);
     const format = formatOf(values.output);
     const count = countOf(values.lines ?? (values.follow === true ? '10' : 'all'));
     const { control, clock, hostname, stdout } = surroundings;
@@ -112,7 +113,9 @@ class Logs {
 function formatOf(word = 'short'): Format {
   const found = formats.find((format) => format === word);
   if (found !== undefined) return found;
-  throw new Error(`Unknown output format '${word}'. This journalctl supports ${formats.join(', ')}.`);
+  throw new Error(
+    `Unknown output format '${word}'. This journalctl supports ${formats.join(', ')}.`,
+  );
 }
 
 function countOf(word: string): number {
