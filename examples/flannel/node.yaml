@@ -1,7 +1,7 @@
 #cloud-config
-# Containers of all machines in one network: each machine has a subnet of it for its Docker engine. All have
-# this file: as many as the token was made for become members of etcd, the others proxies. Each cluster needs
-# a new token.
+# Puts the containers of all machines in one network, with a subnet for each machine's Docker daemon.
+# All machines use this file. The size of the discovery token decides how many become etcd members; the
+# rest become proxies. Each cluster needs a new token.
 coreos:
   etcd2:
     discovery: https://discovery.etcd.io/7d3c1f0a52e94b6c8a1e6f90b4d25c37
@@ -19,7 +19,7 @@ coreos:
       drop-ins:
         - name: 50-network-config.conf
           content: |
-            # The first machine writes the configuration. It stays as it is from then on.
+            # The first machine writes the configuration. Later machines do not overwrite it.
             [Service]
             ExecStartPre=-/usr/bin/etcdctl mk /coreos.com/network/config '{"Network":"10.1.0.0/16","Backend":{"Type":"host-gw"}}'
     - name: docker.service

@@ -1,6 +1,6 @@
 #cloud-config
-# A worker of the preset "production" whose containers reach those of other workers, and which reboots for an
-# update when it has the reboot lock.
+# A worker for the "production" preset. Its containers can reach those on other workers, and it acquires the
+# reboot lock before it reboots for an update.
 coreos:
   etcd2:
     proxy: on

@@ -1,5 +1,5 @@
 #cloud-config
-# A CA of one's own that all programs of the machine trust.
+# Installs a custom CA certificate that all programs on the machine trust.
 write_files:
   - path: /etc/ssl/certs/example.pem
     content: |

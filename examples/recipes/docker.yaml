@@ -1,6 +1,6 @@
 #cloud-config
-# An engine with options of its own that also listens on a port, without any protection: for a network
-# that nobody else can reach.
+# A Docker daemon with custom options that also listens on an unprotected TCP port. Use this only on a
+# network that nobody else can reach.
 coreos:
   units:
     - name: docker-tcp.socket

@@ -1,5 +1,5 @@
 #cloud-config
-# Settings added to a unit that the system ships.
+# Adds settings to a unit that ships with the system.
 coreos:
   etcd2:
     name: one

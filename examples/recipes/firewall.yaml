@@ -1,6 +1,6 @@
 #cloud-config
-# A packet filter: others reach SSH and the store, and nothing else. Rules of ip6tables lie beside, in
-# /var/lib/ip6tables/rules-save, for ip6tables-restore.service.
+# A firewall that allows incoming connections only to SSH and etcd. IPv6 rules go in
+# /var/lib/ip6tables/rules-save, which ip6tables-restore.service loads.
 write_files:
   - path: /var/lib/iptables/rules-save
     content: |

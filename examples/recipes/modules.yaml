@@ -1,6 +1,6 @@
 #cloud-config
-# Kernel modules. A container uses those that its machine has loaded; the journal of
-# systemd-modules-load.service names the others.
+# Loads kernel modules. A container can use only modules that the host has loaded; the journal of
+# systemd-modules-load.service lists the missing ones.
 write_files:
   - path: /etc/modules-load.d/storage.conf
     content: |

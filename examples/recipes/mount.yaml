@@ -1,5 +1,5 @@
 #cloud-config
-# A file system for a service's scratch data. A disk is mounted alike, with What=/dev/... and its type.
+# Mounts a file system for a service's scratch data. To mount a disk, set What=/dev/... and its type.
 coreos:
   units:
     - name: var-lib-scratch.mount

@@ -1,6 +1,6 @@
 #cloud-config
-# ntpd in the place of systemd-timesyncd, with servers of one's own. In a container both are stand-ins:
-# the machine below keeps the clock.
+# Replaces systemd-timesyncd with ntpd and custom servers. In a container both are shims, because the
+# host controls the clock.
 write_files:
   - path: /etc/ntp.conf
     content: |

@@ -1,5 +1,5 @@
 #cloud-config
-# An sshd with settings of one's own, on another port.
+# Runs sshd with custom settings on a different port.
 write_files:
   - path: /etc/ssh/sshd_config
     permissions: '0600'

@@ -1,5 +1,5 @@
 #cloud-config
-# A swap file. Swap belongs to the whole machine: in a container the unit fails, and the status says so.
+# Adds a swap file. Swap is host-wide, so in a container the unit fails, and `corral status` reports that.
 coreos:
   units:
     - name: swap.service

@@ -1,6 +1,6 @@
 #cloud-config
-# Kernel settings. A container has network settings of its own; those of the whole machine stay as they
-# are, and the journal of systemd-sysctl.service names them.
+# Sets kernel parameters. A container has its own network parameters. Host-wide parameters are left
+# unchanged, and the journal of systemd-sysctl.service lists them.
 write_files:
   - path: /etc/sysctl.d/10-service.conf
     content: |

@@ -1,5 +1,5 @@
 #cloud-config
-# Work that is done again and again: a timer starts the service of the same name.
+# Runs a recurring job: a timer starts the service of the same name.
 coreos:
   units:
     - name: tidy.service

@@ -1,6 +1,6 @@
 #cloud-config
-# A second person on the machine: with a key, a password hash (mkpasswd --method=SHA-512) and the right
-# to use sudo and docker.
+# Adds a second user with an SSH key, a password hash (mkpasswd --method=SHA-512) and permission to use
+# sudo and docker.
 users:
   - name: ada
     gecos: Ada

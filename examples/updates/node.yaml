@@ -1,6 +1,6 @@
 #cloud-config
-# Machines that reboot one after the other when an update waits for them. All have this file: as many as the
-# token was made for become members of etcd, the others proxies. Each cluster needs a new token.
+# Machines with a pending update reboot one at a time. All machines use this file. The size of the discovery
+# token decides how many become etcd members; the rest become proxies. Each cluster needs a new token.
 coreos:
   update:
     reboot-strategy: etcd-lock
