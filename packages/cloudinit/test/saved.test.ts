@@ -108,7 +108,7 @@ const ways: readonly Way[] = [
     name: 'a fence with a language',
     save: (text) => `~~~ yaml\n\n---\n${text}~~~`,
     down: 3,
-    note: 'before this fence',
+    note: 'before this code fence',
   },
   {
     name: 'the end of a fence',
