@@ -84,7 +84,7 @@ const ways: readonly Way[] = [
     name: 'a document mark',
     save: (text) => `---\n${text}`,
     down: 1,
-    note: `${header} on the first line, before this mark`,
+    note: `${header} on the first line, before this document marker`,
   },
   {
     name: 'empty lines',
@@ -102,7 +102,7 @@ const ways: readonly Way[] = [
     name: 'a fence',
     save: (text) => `\`\`\`\n${text}\`\`\`\n\n`,
     down: 1,
-    note: `${header} on the first line, before this fence`,
+    note: `${header} on the first line, before this code fence`,
   },
   {
     name: 'a fence with a language',

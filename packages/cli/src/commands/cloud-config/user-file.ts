@@ -68,7 +68,12 @@ async function bytesOf(name: string, { ends, folder }: Context): Promise<Buffer>
   if (name === '') throw new UsageError('the file name is empty');
   if (name !== '-') return readLimited(resolve(folder, name), userDataBytesMax);
   if (ends.stdin === undefined) throw new UsageError('-: stdin is not available');
-  return collectLimited(ends.stdin, userDataBytesMax);
+  try {
+    // The default iterator would destroy stdin with an error, which crashes the process.
+    return await collectLimited(ends.stdin.iterator({ destroyOnReturn: false }), userDataBytesMax);
+  } finally {
+    ends.stdin.destroy();
+  }
 }
 
 /** Throws UsageError for what is no address. */
