@@ -151,7 +151,8 @@ async function failover(cluster: Cluster, page: Page): Promise<number> {
   const told = await page.waitForFunction(
     (term) => {
       const [, next] =
-        /leads, term (\d+)/.exec(document.querySelector('.events')?.textContent ?? '') ?? [];
+        /became leader, term (\d+)/.exec(document.querySelector('.events')?.textContent ?? '') ??
+        [];
       return Number(next) > term ? Date.now() : undefined;
     },
     last?.term ?? 0,

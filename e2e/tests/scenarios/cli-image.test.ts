@@ -61,7 +61,7 @@ describe.runIf(engine !== undefined && canBuild)('the cli image', () => {
       const output = await run({ Cmd: ['image', 'ls'], HostConfig: { Binds } });
 
       const [, tag = ''] = image('cli').split(':');
-      expect(output).toMatch(new RegExp(`cli +${tag} .*of this Corral`));
+      expect(output).toMatch(new RegExp(`cli +${tag} .*current`));
     },
   );
 

@@ -111,7 +111,9 @@ describe.each(runtimes)('on %s nodes', (runtime) => {
     const { nodes } = await cluster.act('n1', 'restart');
 
     expect(added.stdout.trim()).toBe('now');
-    expect(nodes[0]?.warnings?.join()).toMatch(/a\.yaml:\d+:\d+ .*n1 goes on with the text/);
+    expect(nodes[0]?.warnings?.join()).toMatch(
+      /a\.yaml:\d+:\d+ .*n1 keeps its previous cloud-config/,
+    );
     await world.everywhere('/a', 'b');
 
     const other = saved('  etcd2:', '    heartbeat-interval: 50', ...urls);

@@ -54,7 +54,7 @@ export function containerLife(): void {
     const gone = {
       code: 'E_FAILED',
       message: expect.stringContaining(
-        'the container of n3 is gone, and its data with it',
+        'the container of n3 no longer exists, so its data is lost',
       ) as unknown,
     };
     expect(started).toMatchObject(gone);

@@ -213,8 +213,8 @@ coreos:
 
     expect(again).toMatchObject({
       code: 'E_CLUSTER_EXISTS',
-      message: `"${spec.name}" has no folder, but still has something on the Docker engine`,
-      remedies: ['corral ls  # finds it again'],
+      message: `"${spec.name}" has no state directory, but still has Docker resources`,
+      remedies: ['corral ls  # recovers the cluster'],
     });
     expect(found).toEqual([world.cluster.name]);
     expect(after.address).toBe(address);

@@ -34,7 +34,7 @@ describe.skipIf(!hasBrowserFor('the dashboard on a whole cluster'))('the dashboa
 
       await verdict(page, `Degraded: ${leader!} killed`).waitFor();
       const next = await cluster.waitFor.leader({ not: leader! });
-      await told(page, `${next.name} leads, term ${next.raft!.term}`).waitFor();
+      await told(page, `${next.name} became leader, term ${next.raft!.term}`).waitFor();
       await told(page, `${leader!} was killed`).first().waitFor();
       for (const label of [`${leader!} killed`, `${next.name} leader`]) {
         await page.getByRole('option', { name: label }).waitFor();

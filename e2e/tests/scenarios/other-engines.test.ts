@@ -58,7 +58,7 @@ describe.runIf(runtimes.includes('docker'))('an engine', { timeout: 600_000 }, (
     expect(ran.stdout.split('\n')).toEqual([
       'cgroup v2',
       '/system.slice/etcd2.service',
-      'stopped v2; to bring it back: corral start v2',
+      'stopped v2; to restart it: corral start v2',
       'started v2',
       'yes',
       '',
@@ -71,7 +71,7 @@ describe.runIf(runtimes.includes('docker'))('an engine', { timeout: 600_000 }, (
     if (isLacking(ran)) return skip();
 
     expect(ran.code).toBe(5);
-    expect(ran.stderr).toContain('no control groups (Cgroup Driver: none)');
+    expect(ran.stderr).toContain('does not provide cgroups to containers (Cgroup Driver: none)');
     expect(ran.stderr).toContain('corral up --runtime process');
   });
 });

@@ -37,6 +37,6 @@ it('corral says that a machine has no Node', async () => {
   expect({ status, stderr }).toEqual({
     status: 127,
     stderr:
-      'Corral needs Node 20.19 or later, and no folder on PATH has node: install it, or put its folder on PATH\n',
+      'Corral needs Node 20.19 or later, but node was not found on PATH. Install Node, or add its directory to PATH\n',
   });
 });

@@ -1,6 +1,6 @@
 #cloud-config
-# All machines have this file. As many as the token was made for become members of etcd, the others
-# proxies. Each cluster needs a new token.
+# All machines use this file. The size of the discovery token decides how many become etcd members; the
+# rest become proxies. Each cluster needs a new token.
 coreos:
   etcd2:
     discovery: https://discovery.etcd.io/7d3c1f0a52e94b6c8a1e6f90b4d25c37

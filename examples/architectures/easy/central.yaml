@@ -1,5 +1,5 @@
 #cloud-config
-# The only machine with the data of etcd. Boot it first.
+# The only machine that stores etcd's data. Boot it first.
 hostname: n1
 coreos:
   etcd2:

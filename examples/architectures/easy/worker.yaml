@@ -1,5 +1,5 @@
 #cloud-config
-# Any number of machines. Where no name service knows n1, write its address into the URL.
+# For any number of machines. If the name n1 does not resolve, put its address in the URL.
 coreos:
   etcd2:
     proxy: on

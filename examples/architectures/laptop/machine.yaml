@@ -1,6 +1,6 @@
 #cloud-config
-# One machine whose Docker engine a laptop uses. Port 2375 has no protection: whoever reaches it is root
-# of the machine.
+# A single machine that serves as the Docker host of a laptop. Port 2375 is not protected: anyone who can
+# reach it has root access to the machine.
 coreos:
   etcd2:
     name: n1

@@ -1,6 +1,6 @@
 #cloud-config
-# Three or five machines keep the data of etcd and run services. Each cluster needs a new token, made for
-# that number.
+# Three or five machines store etcd's data and run services. Each cluster needs a new discovery token of
+# that size.
 coreos:
   etcd2:
     discovery: https://discovery.etcd.io/7d3c1f0a52e94b6c8a1e6f90b4d25c37

@@ -1,5 +1,5 @@
 #cloud-config
-# Any number of machines, with the token of the central ones. They run jobs.
+# For any number of machines that run jobs. Use the same discovery token as the central machines.
 coreos:
   etcd2:
     proxy: on

@@ -62,7 +62,7 @@ describe.runIf(isHere)('a node that is a container', () => {
     expect([failed.code, failed.stderr]).toEqual([7, 'no\n']);
     expect([missing.code, missing.stdout]).toEqual([127, '']);
     expect(missing.stderr).toMatch(
-      /^E_PROGRAM_MISSING \(127\) {2}there is no program no-such-program on n1\n/,
+      /^E_PROGRAM_MISSING \(127\) {2}command no-such-program not found on n1\n/,
     );
   });
 
@@ -109,7 +109,7 @@ describe.runIf(isHere)('a node that is a container', () => {
 
     expect(ran.code).toBe(127);
     expect(ran.stderr).toMatch(
-      /E_PROGRAM_MISSING \(127\) {2}there is no program ssh on this machine/,
+      /E_PROGRAM_MISSING \(127\) {2}command ssh not found on this machine/,
     );
   });
 

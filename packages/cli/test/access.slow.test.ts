@@ -48,9 +48,7 @@ describe('exec', () => {
     const { code, stderr } = await corral('exec', 'n1', 'no-such-program');
 
     expect(code).toBe(127);
-    expect(stderr).toMatch(
-      /^E_PROGRAM_MISSING \(127\) {2}there is no program no-such-program on n1/,
-    );
+    expect(stderr).toMatch(/^E_PROGRAM_MISSING \(127\) {2}command no-such-program not found on n1/);
   });
 
   it('of a file that is no program ends with 126', async () => {
@@ -101,7 +99,7 @@ describe('ssh', () => {
 
     expect(code).toBe(5);
     expect(stderr).toMatch(
-      /^E_NODE_LACKS \(5\) {2}nodes that are plain processes have no sshd\n +fix +corral shell n1 -n acc\n/,
+      /^E_NODE_LACKS \(5\) {2}process nodes have no sshd\n +fix +corral shell n1 -n acc\n/,
     );
   });
 });
@@ -303,7 +301,7 @@ describe('cp', () => {
     [['cp', '-', '-'], 2, 'the source or the target must be on a node'],
     [['cp', 'n1:', 'b'], 2, 'n1:: expected a path after the colon'],
     [['cp', 'n9:/a', 'b'], 3, 'E_UNKNOWN_NODE (3)'],
-    [['cp', 'n1:/none', 'b'], 1, 'there is no n1:/none'],
+    [['cp', 'n1:/none', 'b'], 1, 'no such file or directory: n1:/none'],
   ])('%j is refused', async (words, code, message) => {
     const ran = await corral(...words);
 
@@ -332,7 +330,7 @@ it('nothing runs on a node that is down; its files and its log can be had', asyn
 
   expect(ran.code).toBe(1);
   expect(ran.stderr).toMatch(
-    /E_FAILED \(1\) {2}n1 is killed: nothing can be run on it\n +fix +corral node start n1 -n acc\n/,
+    /E_FAILED \(1\) {2}n1 is killed: cannot run commands on it\n +fix +corral node start n1 -n acc\n/,
   );
   expect([copied.code, logged.code], copied.stderr).toEqual([0, 0]);
   expect(logged.stdout).toContain('starting member');
@@ -347,7 +345,7 @@ it('its own cluster can be stopped from a node, and is removed from outside only
   const stopped = await inside('stop');
 
   expect([removed.code, removed.stdout], removed.stderr).toEqual([1, '']);
-  expect(removed.stderr).toContain('run it on this machine, not on the node');
+  expect(removed.stderr).toContain('run the command on the host, not on the node');
   expect(between.code, between.stderr).toBe(0);
   expect([stopped.code, stopped.stdout], stopped.stderr).toEqual([
     0,

@@ -28,7 +28,7 @@ it('status and wait name the alarm of a full store, and the commands of status c
     expect.objectContaining({ alarm: 'NOSPACE', node: 'n1' }),
   );
   const { stdout: text } = await corral('status');
-  expect(text).toMatch(/^DEGRADED {2}alarm NOSPACE: the store is full, and refuses v3 writes/);
+  expect(text).toMatch(/^DEGRADED {2}alarm NOSPACE: the store is full and rejects v3 writes/);
   const waited = await corral('wait ready --timeout 1s');
   expect(waited.code).not.toBe(0);
   expect(waited.stderr).toContain('alarm NOSPACE');

@@ -53,7 +53,7 @@ it.each([
     expect(await (await fetch(member ?? '')).json()).toMatchObject({ node: { value: 'there' } });
     const fleet = nodes[1]?.units.find((unit) => unit.name === 'fleet.service');
     // Some machines refuse the name spaces that it needs there, and say so.
-    expect(fleet?.state === 'skipped' ? fleet.reason : fleet?.state).toMatch(/^active$|name space/);
+    expect(fleet?.state === 'skipped' ? fleet.reason : fleet?.state).toMatch(/^active$|namespace/);
   },
 );
 

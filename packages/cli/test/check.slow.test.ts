@@ -54,7 +54,9 @@ describe('a check where no cluster is', () => {
     const { code, stderr } = await check('--fresh', '--central', '1');
 
     expect(code).toBe(7);
-    expect(stderr).toContain('the new cluster would have 1 central node and can lose none');
+    expect(stderr).toContain(
+      'the new cluster would have 1 central node and cannot tolerate losing one',
+    );
     expect(stderr).toContain('--central 3');
     expect(stderr).not.toContain('a fresh cluster');
   });
@@ -193,13 +195,13 @@ describe('a check of a cluster that is there', () => {
   });
 
   it.each([
-    [['--workload', 'tree'], 2, '--workload tree: there are register, set, queue'],
+    [['--workload', 'tree'], 2, '--workload tree: expected one of: register, set, queue'],
     [['--workload', 'set,lock', '--api', 'v2'], 2, '--workload lock needs the v3 API'],
-    [['--faults', 'kill,fire'], 2, '--faults fire: there are kill, pause, stop, partition'],
-    [['--clients', 'many'], 2, '--clients many: a whole number is needed'],
+    [['--faults', 'kill,fire'], 2, '--faults fire: expected one of: kill, pause, stop, partition'],
+    [['--clients', 'many'], 2, '--clients many: expected a whole number'],
     [['--clients', '0'], 8, '0 clients: the number must be from 1 to 1000'],
     [['--time', '5ms'], 8, 'a check of 5 ms is too short'],
-    [['--faults', 'kill'], 7, '"one" has 1 central node and can lose none'],
+    [['--faults', 'kill'], 7, '"one" has 1 central node and cannot tolerate losing one'],
     [
       ['--central', '5'],
       2,

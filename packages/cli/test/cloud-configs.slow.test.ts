@@ -44,7 +44,9 @@ it('names units that were skipped, and offers the way when the file has changed'
   const gone = await corral('up', 'c');
 
   expect(first.code, first.stderr).toBe(0);
-  expect(first.stderr).toContain(`${file}:3 neither discovery nor initial-cluster reaches etcd2`);
+  expect(first.stderr).toContain(
+    `${file}:3 neither discovery nor initial-cluster is set for etcd2`,
+  );
   expect(first.stdout).toMatch(/^ {2}n1 {2}docker\.service {2}skipped: .+$/m);
   expect(log.stderr).toMatch(/no log of docker on n1 \(skipped: .+\); units with logs: /);
   expect(again.stdout).toMatch(/^Unchanged/);

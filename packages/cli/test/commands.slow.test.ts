@@ -78,10 +78,12 @@ describe('up', () => {
     const { code, stderr } = await corral('up', '--central', '5');
 
     expect(code).toBe(4);
-    expect(stderr).toMatch(/E_CLUSTER_EXISTS \(4\) {2}"default" runs since .* with 3\+1 nodes/);
-    expect(stderr).toContain('you asked for another one: central: 3 -> 5');
+    expect(stderr).toMatch(
+      /E_CLUSTER_EXISTS \(4\) {2}"default" has been running since .* with 3\+1 nodes/,
+    );
+    expect(stderr).toContain('your options differ from it: central: 3 -> 5');
     expect(stderr).toContain(
-      '--recreate --failover quick --runtime process --central 5 --workers 1  # loses its data',
+      '--recreate --failover quick --runtime process --central 5 --workers 1  # deletes its data',
     );
   });
 
@@ -174,9 +176,7 @@ describe('working with it', () => {
     const { code, stderr } = await corral('exec', 'n1', '--', 'no-such-program');
 
     expect(code).toBe(127);
-    expect(stderr).toMatch(
-      /E_PROGRAM_MISSING \(127\) {2}there is no program no-such-program on n1/,
-    );
+    expect(stderr).toMatch(/E_PROGRAM_MISSING \(127\) {2}command no-such-program not found on n1/);
   });
 
   it('env gives what an etcd client needs, and takes it away', async () => {
@@ -284,7 +284,7 @@ describe('breaking and mending', () => {
     const why = others.map(({ name }) => `${name} killed \\d+ s ago by fault #\\d+`);
     expect(refused.stderr).toMatch(
       new RegExp(
-        `membership cannot change: 1 of 3 central nodes reachable \\(${leader}\\), ${why.join(', ')}`,
+        `cannot change the membership: 1 of 3 central nodes reachable \\(${leader}\\), ${why.join(', ')}`,
       ),
     );
     expect(refused.stderr).toMatch(/fix +corral fault heal \d+ && corral fault heal \d+\n/);
@@ -346,8 +346,14 @@ describe('breaking and mending', () => {
 
   it.each([
     [['partition', 'client', '/', 'client'], 'client cannot be on both sides of a partition'],
-    [['slow', 'client:client', '--delay', '1ms'], 'client:client: a link has two different ends'],
-    [['kill', 'client'], 'It stands for the programs of this machine, whose links alone can'],
+    [
+      ['slow', 'client:client', '--delay', '1ms'],
+      'client:client: the two ends of a link must be different',
+    ],
+    [
+      ['kill', 'client'],
+      'means the applications on this machine, and is only valid in link faults',
+    ],
     [['refuse', 'client:n9'], 'No node "n9" in "default".'],
   ])('refuses a fault that cannot be meant: %j', async (words, message) => {
     const { code, stderr } = await corral('fault', ...words);
@@ -359,7 +365,7 @@ describe('breaking and mending', () => {
   it('proves a fault that is shorter than its proof, and says that it healed by itself', async () => {
     const cut = await corral('fault', 'partition', 'n1', '/', 'w1', '--one-way', '--for', '1ms');
 
-    expect(cut.stdout).toMatch(/^ n1 -x> w1 · healed by itself meanwhile \(--for 1ms\)\n/);
+    expect(cut.stdout).toMatch(/^ n1 -x> w1 · already healed automatically \(--for 1ms\)\n/);
     expect((await corral('fault', 'ls')).stdout).toBe('none\n');
   });
 
@@ -369,7 +375,7 @@ describe('breaking and mending', () => {
     const healed = await corral('fault', 'heal', 'n2');
 
     expect(broken.stdout).toMatch(
-      /^ no central node reaches another · nobody leads\nNO QUORUM [^]*\n {2}#\d+ +no-leader +all central nodes /,
+      /^ cut all links between central nodes · no leader\nNO QUORUM [^]*\n {2}#\d+ +no-leader +all central nodes /,
     );
     expect(listed.stdout).toMatch(/\n\d+ +no-leader +all central nodes +\d+ s +in \d+ s\n$/);
     expect(healed.stdout).toMatch(/^ healed n2\nHEALTHY /);
@@ -411,9 +417,9 @@ describe('breaking and mending', () => {
   });
 
   it.each([
-    ['drop', 'n1:n2', /fault drop is not available here: TCP hides lost packets/],
-    ['clock', 'n1', /fault clock is not available here: plain processes share the clock/],
-    ['disk', 'n1', /fault disk is not available here: plain processes share the disk/],
+    ['drop', 'n1:n2', /fault drop is not available here: .* TCP hides packet loss/],
+    ['clock', 'n1', /fault clock is not available here: process nodes share the clock/],
+    ['disk', 'n1', /fault disk is not available here: process nodes share the disk/],
   ])('what processes cannot imitate is said: %s', async (kind, target, message) => {
     const { code, stderr } = await corral('fault', kind, target);
 
@@ -446,26 +452,28 @@ describe('breaking and mending', () => {
     );
     expect(near.stderr).toContain('Did you mean n2?');
     expect([link.code, time.code, groups.code, what.code]).toEqual([2, 2, 2, 2]);
-    expect(link.stderr).toContain('n1: is no link: give FROM:TO, for instance n1:n3');
+    expect(link.stderr).toContain('n1: is not a link: expected FROM:TO, such as n1:n3');
     expect(never.code).toBe(2);
     expect(both.stderr).toContain('n2 cannot be on both sides of a partition');
-    expect(never.stderr).toContain('--for 0s: more than nothing is needed');
+    expect(never.stderr).toContain('--for 0s: the duration must be greater than zero');
     expect(time.stderr).toContain('--for long: expected a duration such as 250ms, 5s or 2m');
     expect(groups.stderr).toContain('corral fault partition n1 / n2,n3');
     expect([slash.code, slash.stderr]).toEqual([
       2,
-      expect.stringContaining('two groups, with one slash between them'),
+      expect.stringContaining('expected two groups separated by one slash'),
     ]);
-    expect(what.stderr).toContain('heal what? Give a node, the number of a fault, or --all');
+    expect(what.stderr).toContain('specify what to heal: a node, a fault ID, or --all');
     const loop = await corral('fault', 'refuse', 'n1:n1');
     const nothing = await corral('fault', 'slow', 'n1:n2');
     const tempo = await corral('fault', 'slow', 'n1:n2', '--rate', 'fast');
     const number = await corral('fault', 'heal', '99');
     expect([loop.code, nothing.code, tempo.code, number.code]).toEqual([2, 2, 2, 2]);
-    expect(loop.stderr).toContain('n1:n1: a link has two different ends');
-    expect(nothing.stderr).toContain('slow by what? Give --delay, --jitter or --rate');
+    expect(loop.stderr).toContain('n1:n1: the two ends of a link must be different');
+    expect(nothing.stderr).toContain('slow needs at least one of --delay, --jitter and --rate');
     expect(tempo.stderr).toContain('--rate fast: expected a rate such as 64kbit or 1mbit');
-    expect(number.stderr).toContain('no fault 99 is in force: corral fault ls');
+    expect(number.stderr).toContain(
+      'no active fault has the ID 99; to list the faults: corral fault ls',
+    );
     expect((await json('status')).state).toBe('healthy');
   });
 
@@ -511,7 +519,7 @@ coreos:
     const { code, stderr } = await corral('up', 'broken', ...words);
 
     expect(code).toBe(1);
-    expect(stderr).toMatch(/E_FAILED \(1\) {2}etcd2 of n1 does not start/);
+    expect(stderr).toMatch(/E_FAILED \(1\) {2}etcd2 on n1 failed to start/);
     expect(stderr).toMatch(/ {2}\| .*\/none: no such file/);
     expect(existsSync(join(home, 'clusters', 'broken'))).toBe(false);
   });

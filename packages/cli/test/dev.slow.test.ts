@@ -84,9 +84,9 @@ describe('corral dev', () => {
     expect(code, stderr).toBe(0);
     expect(stdout).toMatch(/^kv-raft [0-9a-f]{12} is live on w1 n1 · [\d.]+ s, build [\d.]+ s\n$/);
     expect(stderr).toMatch(/ ok build +[0-9a-f]{12} · \d+ modules, \d+ KiB/);
-    expect(stderr).toMatch(/ ok w1 +installed code → [0-9a-f]{12} · serves/);
+    expect(stderr).toMatch(/ ok w1 +installed code → [0-9a-f]{12} · serving/);
     expect(stderr).toMatch(/ ok n1 +installed code → [0-9a-f]{12} · leader, term \d+, applied \d+/);
-    expect(stderr).toContain('1 central node: writes wait while it restarts');
+    expect(stderr).toContain('only 1 central node: writes block while it restarts');
     expect(stderr, 'nobody asked for a look at the types').not.toContain('types');
     expect(await versionOf('n1')).toBe('3.5.50');
     expect(again.stdout).toMatch(/^no change: kv-raft [0-9a-f]{12} is already on n1\n$/);
@@ -176,7 +176,7 @@ describe('corral dev', () => {
     expect(code).toBe(1);
     expect(stdout).toBe('');
     expect(stderr).toMatch(
-      /E_DEV_BUILD \(1\) {2}etcd-client does not build: packages\/etcd-client\/src\/etcdctl\/help\.ts:\d+:7: /,
+      /E_DEV_BUILD \(1\) {2}etcd-client failed to build: packages\/etcd-client\/src\/etcdctl\/help\.ts:\d+:7: /,
     );
     expect(stderr).toContain('corral help E_DEV_BUILD');
     expect(before).toHaveLength(2);
@@ -191,9 +191,9 @@ describe('corral dev', () => {
 
     expect(code).toBe(1);
     expect(stderr).toMatch(
-      /E_DEV_WORSE \(1\) {2}kv-raft [0-9a-f]{12} makes n1 worse: etcd2\.service/,
+      /E_DEV_WORSE \(1\) {2}kv-raft [0-9a-f]{12} failed the health check on n1: etcd2\.service/,
     );
-    expect(stderr).toMatch(/exited with 7.*n1 has [0-9a-f]{12} again/);
+    expect(stderr).toMatch(/exited with 7.*n1 was rolled back to [0-9a-f]{12}/);
     expect(await versionOf('n1')).toBe(before);
   });
 
@@ -280,12 +280,12 @@ describe('corral dev', () => {
     [
       ['dev', 'clock'],
       2,
-      /no component "clock"\. Components: kv-raft \(etcd2, proxy, raft, store\)/,
+      /unknown component "clock"\. Components: kv-raft \(etcd2, proxy, raft, store\)/,
     ],
     [
       ['dev', 'kv-raft', '--from', '/proc'],
       5,
-      /E_DEV_TREE \(5\) {2}no working tree of Corral at \/proc/,
+      /E_DEV_TREE \(5\) {2}\/proc is not inside a Corral working tree/,
     ],
     [['dev', 'kv-raft', 'n9'], 3, /E_UNKNOWN_NODE \(3\)/],
     [
@@ -355,7 +355,7 @@ describe('corral upgrade', () => {
         { node: 'w1', now: version, state: 'waiting' },
         { node: 'n1', now: version, state: 'waiting' },
       ],
-      writes: '1 central node: writes wait while it restarts',
+      writes: 'only 1 central node: writes block while it restarts',
     });
     expect(JSON.parse(stdout)).toMatchObject({
       cluster: 'hack',
@@ -373,6 +373,6 @@ describe('corral upgrade', () => {
     const { code, stderr } = await corral('upgrade', '--to', 'corral/node');
 
     expect(code).toBe(2);
-    expect(stderr).toContain('the nodes of "hack" are processes, which have no image');
+    expect(stderr).toContain('"hack" has process nodes, which do not use an image');
   });
 });

@@ -96,7 +96,9 @@ describe('what is not there', () => {
     const { code, stderr } = await run(verb);
 
     expect(code).toBe(3);
-    expect(stderr).toMatch(/E_UNKNOWN_CLUSTER \(3\) {2}no cluster "default"; there is none/);
+    expect(stderr).toMatch(
+      /E_UNKNOWN_CLUSTER \(3\) {2}no cluster "default"; there are no clusters/,
+    );
     expect(stderr).toMatch(/fix +corral up default/);
   });
 
@@ -117,7 +119,7 @@ describe('what is not there', () => {
     const { code, stderr } = await inProcess(words, { home: newHome(onTestFinished), environment });
 
     expect(code).toBe(5);
-    expect(stderr).toMatch(/E_NO_DOCKER \(5\) {2}no Docker engine answers/);
+    expect(stderr).toMatch(/E_NO_DOCKER \(5\) {2}cannot connect to a Docker daemon/);
     expect(stderr).toMatch(/Tried: DOCKER_HOST unix:\/\/\/nowhere\/docker.sock \(ENOENT\)/);
     expect(stderr).toContain('corral up --runtime process');
   });
@@ -137,9 +139,9 @@ describe('what is not there', () => {
 
       expect(code, words.join(' ')).toBe(5);
       expect(stderr).toContain(
-        `E_FOLDER_UNFIT (5)  ${home}, where clusters live, cannot be used: ENOTDIR`,
+        `E_FOLDER_UNFIT (5)  cannot use ${home} (the directory for clusters): ENOTDIR`,
       );
-      expect(stderr).toContain('fix     set CORRAL_HOME to a folder that you can write to\n');
+      expect(stderr).toContain('fix     set CORRAL_HOME to a directory that you can write to\n');
     }
   });
 
@@ -190,8 +192,8 @@ describe('up with something wrong makes nothing', () => {
     const counted = await inProcess(['up', '--central', '0'], { home });
 
     expect([named.code, counted.code]).toEqual([8, 8]);
-    expect(named.stderr).toContain('"My Cluster" is no name for a cluster');
-    expect(counted.stderr).toContain('--central 0: between 1 and 99 central nodes');
+    expect(named.stderr).toContain('"My Cluster" is not a valid cluster name');
+    expect(counted.stderr).toContain('--central 0: must be between 1 and 99');
     expect(existsSync(join(home, 'clusters'))).toBe(false);
   });
 
@@ -248,7 +250,9 @@ describe('up with something wrong makes nothing', () => {
     const { code, stderr } = await inProcess(words, { home });
 
     expect(code).toBe(8);
-    expect(stderr).toContain(`${file} sets nothing below coreos.etcd2: a central node is a member`);
+    expect(stderr).toContain(
+      `${file} has no settings under coreos.etcd2, but a central node must be an etcd member`,
+    );
     expect(existsSync(join(home, 'clusters'))).toBe(false);
   });
 
@@ -298,7 +302,7 @@ describe('up with something wrong makes nothing', () => {
 
     expect(code).toBe(5);
     expect(stderr).toMatch(
-      new RegExp(`E_PORT_TAKEN \\(5\\) {2}Port ${port} is held by ".+", pid ${process.pid}`),
+      new RegExp(`E_PORT_TAKEN \\(5\\) {2}Port ${port} is in use by ".+", pid ${process.pid}`),
     );
     expect(stderr).toContain('Nothing was created');
     expect(existsSync(join(home, 'clusters')) ? readdirSync(join(home, 'clusters')) : []).toEqual(

@@ -110,7 +110,7 @@ describe('units of fleet', () => {
     expect(there).toMatchObject({ code: 0, stdout: 'unit/web@1=running\n' });
     expect(nowhere.code).toBe(6);
     expect(nowhere.stderr).toContain(
-      'web@2.service is on no node: no machine can run it. n1: it conflicts with web@1.service',
+      'web@2.service is not on any node: no machine can run it. n1: it conflicts with web@1.service',
     );
     expect(typo.code).toBe(2);
   });
@@ -128,9 +128,9 @@ describe('units of fleet', () => {
     const reset = await corral('dev', '--reset', 'fleetd');
 
     expect(put.stdout, put.stderr).toMatch(/^fleetd [0-9a-f]{12} is live on n1 · /);
-    expect(put.stderr).not.toContain('writes wait');
+    expect(put.stderr).not.toContain('writes block');
     expect(during).toEqual([1, expect.stringMatching(/ fleetd [0-9a-f]{12} /)]);
-    expect(reset.stdout).toMatch(/^installed code of fleetd again on n1 · /);
+    expect(reset.stdout).toMatch(/^restored the installed fleetd on n1 · /);
     expect(await starts()).toBe(1);
   });
 

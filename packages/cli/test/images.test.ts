@@ -103,7 +103,7 @@ describe('what is refused', () => {
     const { code, stderr } = await run(['image', ...words]);
 
     expect(code).toBe(5);
-    expect(stderr).toMatch(/E_NO_DOCKER \(5\) {2}no Docker engine answers/);
+    expect(stderr).toMatch(/E_NO_DOCKER \(5\) {2}cannot connect to a Docker daemon/);
   });
 
   it('a base image that is not there; nothing is pulled', async () => {
@@ -150,7 +150,9 @@ it('up makes a missing node image, if there is room for it and the cloud-configs
 
   expect(mistaken.stderr).toContain(`E_CLOUD_CONFIG (8)  ${file}:2:1`);
   expect(code).toBe(5);
-  expect(stderr).toMatch(/E_DISK_LOW \(5\) {2}0 MiB free where images are made \(\/proc\)/);
+  expect(stderr).toMatch(
+    /E_DISK_LOW \(5\) {2}only 0 MiB free in the directory where images are built \(\/proc\)/,
+  );
   expect(asked.filter((one) => one.startsWith('POST'))).toEqual([]);
 });
 

@@ -113,7 +113,9 @@ it('an export names the command that makes its image', async () => {
   const { stdout, stderr } = await corral('export', 'compose', 'ops');
 
   const [, image] = /^ {2}image: (\S+)$/m.exec(stdout)!;
-  expect(stderr).toContain(`${image}: no registry has it; make it by "corral image build etcd2"`);
+  expect(stderr).toContain(
+    `${image}: it is not published in any registry; build it with "corral image build etcd2"`,
+  );
 });
 
 it.each(['corral', 'etcd'])(
@@ -134,9 +136,9 @@ it.each(['corral', 'etcd'])(
     expect(written.stdout).toBe(`${data}\n`);
     const start = store === 'etcd' ? 'etcd --data-dir' : 'corral up NAME --from';
     expect(written.stderr).toContain(`to start from this data: ${start} ${data}\n`);
-    expect(twice.stderr).toContain(`${data} is there already, and nothing is overwritten`);
+    expect(twice.stderr).toContain(`${data} already exists, and export does not overwrite it`);
     expect(begun.stdout).toMatch(/^ {2}data {3}\d+ keys? at revision \d+, /m);
-    expect(other.stderr).toContain(`you asked for another one: data: ${data} -> ${home}`);
+    expect(other.stderr).toContain(`your options differ from it: data: ${data} -> ${home}`);
     expect(kept.stdout).toBe('kept\nhere\n');
     expect([none.code, existsSync(join(home, 'clusters', 'again'))]).toEqual([8, false]);
     expect(none.stderr).toContain(`--from: there is no ${join(home, 'none')}`);
@@ -321,16 +323,16 @@ describe('time and interruption', () => {
     ];
     // They have begun to follow.
     await vi.waitFor(() => {
-      expect(shown.screen).toMatch(/^-- .*n1 leads/m);
-      expect(shown.asked).toContain('n1 leads');
+      expect(shown.screen).toMatch(/^-- .*n1 became leader/m);
+      expect(shown.asked).toContain('n1 became leader');
     }, 30_000);
 
     await corral('fault', 'kill', 'w1', '-n', 'ops');
     await corral('stop', 'ops');
     await corral('start', 'ops');
     await vi.waitFor(() => {
-      expect(shown.screen).toMatch(/w1 was killed[^]+\n-- \S+ {2}n1 leads, term \d+ --\n/);
-      expect(shown.asked).toMatch(/"msg":"n1 leads[^]+"msg":"n1 leads/);
+      expect(shown.screen).toMatch(/w1 was killed[^]+\n-- \S+ {2}n1 became leader, term \d+ --\n/);
+      expect(shown.asked).toMatch(/"msg":"n1 became leader[^]+"msg":"n1 became leader/);
     }, 30_000);
     ends.abort();
     await Promise.all(following);
@@ -342,10 +344,10 @@ describe('time and interruption', () => {
       .map((line) => JSON.parse(line.replace(/^-- {2}/, '')) as { readonly msg: string });
     // Nodes that still start when somebody looks are told to run later.
     const told = events.map(({ msg }) => msg.replace(/\d+$/, 'N'));
-    expect(told.filter((msg) => !msg.endsWith(' runs again'))).toEqual([
-      'n1 leads, term N',
+    expect(told.filter((msg) => !msg.endsWith(' is running again'))).toEqual([
+      'n1 became leader, term N',
       'fault #1: w1 was killed',
-      'n1 leads, term N',
+      'n1 became leader, term N',
     ]);
     expect(shown.pipe).toContain('leader elected');
     expect(shown.pipe).not.toMatch(/^--/m);

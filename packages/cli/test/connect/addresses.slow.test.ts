@@ -21,11 +21,11 @@ const otherHost = hasIpv6 ? '[::1]' : '127.0.0.1';
 
 describe('before a cluster boots', () => {
   it.each([
-    [['run', '--port', '0'], '--port 0: a number from 1 to 65535'],
+    [['run', '--port', '0'], '--port 0: expected a number from 1 to 65535'],
     [['try', '--port', '2379', '--jobs', '2'], 'only one cluster can have the port'],
     [['run', '--port', '2379', '--kubernetes'], '--port is for clients of etcd'],
     [['try', '--env', 'A={url}', '--kubernetes'], '--env is for clients of etcd'],
-    [['run', '--env', 'ETCD'], 'give NAME=TEMPLATE'],
+    [['run', '--env', 'ETCD'], 'expected NAME=TEMPLATE'],
     [['run', '--env', 'MY-ETCD={url}'], 'only letters, digits and _'],
     [['try', '--env', 'A={hostname}'], '{hostname} is not a placeholder'],
   ])('%j is a usage error', async (words, text) => {

@@ -26,7 +26,7 @@ export const notTried: Readonly<Record<Exclude<Advice, Tried>, string>> = {
   'sudo modprobe sch_netem': machine,
   'sudo sysctl -w *=*': machine,
   'sudo usermod -aG docker *': machine,
-  'PATH=/FOLDER/OF/ETCD:$PATH corral up*': machine,
+  'PATH=/PATH/TO/ETCD:$PATH corral up*': machine,
   'corral image build*': images,
   'docker info': images,
   'corral image load FILE.tar': archive,

@@ -382,14 +382,14 @@ export function processCases(folder: string, repository: string) {
     {
       advice: 'corral down *',
       raise: `${check} --fresh -n three --central 1`,
-      by: /clients work/,
+      by: /running the workload/,
       isProcess: true,
       then: 'corral down three --if-exists',
     },
     {
       advice: 'corral fault heal --all%',
       raise: 'corral check run --faults partition -n one',
-      by: /against/,
+      by: /faults on the leader/,
       then: 'corral wait --for ready -n one',
     },
     { advice: 'corral node ls%', raise: 'corral node add -n one', by: /^/, shows: /^w1 /m },

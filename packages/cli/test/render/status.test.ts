@@ -38,7 +38,7 @@ const node = (name: string, state: NodeStatus['state']): NodeStatus => ({
   root: null,
   raft: null,
   units: [
-    { name: 'once.service', state: 'active', reason: 'ran to its end' },
+    { name: 'once.service', state: 'active', reason: 'completed' },
     { name: 'fleet.service', state: 'skipped', reason: 'not there yet' },
     { name: 'bad.service', state: 'failed', reason: 'exited with 1' },
   ],
@@ -170,11 +170,11 @@ describe('members that are slow to answer', () => {
     ],
     [
       [slow('n1'), slow('n2'), slow('n3')],
-      'SLOW TO ANSWER  n1 n2 n3 · whether writes are possible is not known',
+      'SLOW TO ANSWER  n1 n2 n3 · unknown whether writes are possible',
     ],
     [
       [member('n1', 'leader'), node('n2', 'killed'), slow('n3')],
-      'DEGRADED  1 of 3 central nodes · slow to answer: n3 · whether writes are possible is not known',
+      'DEGRADED  1 of 3 central nodes · slow to answer: n3 · unknown whether writes are possible',
     ],
   ])('are no loss: %#', (nodes, verdict) => {
     const text = render('degraded', ...nodes);
@@ -189,7 +189,7 @@ describe('members that are slow to answer', () => {
     const text = render('no-quorum', member('n1', 'follower'), node('n2', 'killed'), slow('n3'));
 
     expect(text).toMatch(
-      /^NO QUORUM {2}1 of 3 central nodes reachable \(n1\) · nobody leads now$/m,
+      /^NO QUORUM {2}1 of 3 central nodes reachable \(n1\) · there is currently no leader$/m,
     );
   });
 });

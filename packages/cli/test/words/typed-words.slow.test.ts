@@ -163,7 +163,7 @@ describe('down where there is nothing', () => {
     const { code, stderr } = await down();
 
     expect(code).toBe(3);
-    expect(stderr).toContain('nothing to remove: no cluster "default"; there is none');
+    expect(stderr).toContain('nothing to remove: no cluster "default"; there are no clusters');
     expect(stderr).toContain('corral down default --if-exists');
     expect(stderr).not.toContain('corral up');
   });

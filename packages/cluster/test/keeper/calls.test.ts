@@ -33,7 +33,7 @@ describe('a call to the keeper', () => {
     ['act', { node: 'n1', action: 'explode' }, 'one of start stop restart reboot as "action"'],
     ['act', { action: 'stop' }, 'needs a text as "node" to act, and got null'],
     ['shutdown', { remove: 'no' }, 'needs true or false as "remove"'],
-    ['inject', { spec: { kind: 'cut' } }, 'a fault needs a list'],
+    ['inject', { spec: { kind: 'cut' } }, '"links" must be a list'],
     ['dev', { component: 'kv-raft', nodes: 'n1' }, 'a list of texts as "nodes"'],
     ['upgrade', {}, 'an object as "system"'],
   ])('%s is refused with %j', async (call, words, message) => {

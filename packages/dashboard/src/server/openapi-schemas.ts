@@ -85,6 +85,10 @@ export const schemas: Readonly<Record<string, Schema>> = {
       description:
         'Client proxy URLs for applications on this machine. Faults on `client` links affect connections to these URLs.',
     },
+    'removed?': {
+      const: true,
+      description: 'The node is running, but its member was removed from the member list.',
+    },
     'waitsForQuorum?': {
       const: true,
       description:

@@ -64,7 +64,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     await button('Kill the leader').click();
 
     await verdict('Degraded: n1 killed').waitFor();
-    await told('n2 leads, term 3').waitFor();
+    await told('n2 became leader, term 3').waitFor();
     await told('n1 was killed. n2 lost contact with it').waitFor();
     expect(await node('n1').getAttribute('aria-label')).toBe('n1 killed');
     await page.getByRole('group', { name: 'Equivalent command' }).getByText('Copy').click();
@@ -149,9 +149,9 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
 
   it('keeps events and steps over a reload, and saves them as a test', async () => {
     await button('Kill the leader').click();
-    await told('n2 leads, term 3').waitFor();
+    await told('n2 became leader, term 3').waitFor();
     await page.reload();
-    await told('n2 leads, term 3').waitFor();
+    await told('n2 became leader, term 3').waitFor();
     await button('Save as a test').click();
 
     const text = await page.locator('.test-file pre').textContent();
@@ -168,7 +168,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     server = await startDashboard({ source, token: 'fake', port });
 
     await verdict('Degraded: n1 killed').waitFor();
-    await told('n2 leads, term 3').waitFor();
+    await told('n2 became leader, term 3').waitFor();
     expect(await page.getByRole('alert').count()).toBe(0);
     wrong.splice(0);
   });
@@ -224,7 +224,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
       await page.mouse.down({ clickCount });
       await page.mouse.up({ clickCount });
       // The first click has done its work before the second one.
-      await told('n2 leads, term 3').waitFor();
+      await told('n2 became leader, term 3').waitFor();
     }
     await button('Heal all').click();
     await verdict('Healthy').waitFor();
@@ -275,7 +275,7 @@ describe.skipIf(!hasBrowserFor("the dashboard's page"))('the page', () => {
     await server.close();
     server = await startDashboard({ source, token: 'fake', port: 0 });
     await page.goto(server.url);
-    await told(`n1 leads, term ${longPastTerm}`).waitFor();
+    await told(`n1 became leader, term ${longPastTerm}`).waitFor();
     await button('All').click();
     const devtools = await page.context().newCDPSession(page);
     // Time of the processor, which other programs do not lengthen.

@@ -9,7 +9,7 @@ export type Advice =
   // clusters
   | `corral ${'ls' | 'gc' | 'open' | 'version' | 'help *' | 'start *' | 'upgrade*'}`
   | `corral up ${'*' | '--runtime process' | `OTHER-NAME --runtime ${'docker' | 'process'}`}`
-  | `${'CORRAL_HOME=ELSEWHERE' | 'PATH=/FOLDER/OF/ETCD:$PATH'} corral up*`
+  | `${'CORRAL_HOME=ELSEWHERE' | 'PATH=/PATH/TO/ETCD:$PATH'} corral up*`
   | 'corral stop* && corral start*'
   | `corral stop * && corral up *${'' | ' --enable-v3' | ' --failover *' | ' --set *'}`
   | 'corral stop && corral up --enable-v3'
@@ -70,6 +70,7 @@ type Words =
   | `${'change' | 'create' | 'delete' | 'fix' | 'increase' | 'omit' | 'pass' | 'remove'} ${string}`
   | `${'rename' | 'replace' | 'restart' | 'retry' | 'specify' | 'wait'} ${string}`
   | `${'dev --watch' | 'etcd2' | 'for a lossy link,' | 'reads' | 'the command' | '$private_ipv4'} ${string}`
+  | `${'omit' | 'pass' | 'remove' | 'wait'} ${string}`
   | `unset DOCKER_HOST if ${string}`
   | `--${string}`;
 

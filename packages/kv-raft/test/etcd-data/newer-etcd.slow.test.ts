@@ -1,5 +1,5 @@
 // Data folders that etcd 3.5 and later have just written, where CORRAL_TEST_ETCDS names such programs, with colons
-// between them. UPDATE_GOLDENS=1 records the folders for newer-etcd.test.ts; Prettier lays them out.
+// between them. UPDATE_GOLDENS=1 records the folders for newer-etcd.test.ts; oxfmt lays them out.
 import { join } from 'node:path';
 import { silentLogger, systemClock } from '@corral/kit';
 import { tellNotTested } from '@corral/kit/testing';

@@ -206,7 +206,7 @@ describe('a fault', () => {
     });
     await expect(faults.inject({ kind: 'clock', on: 'n1' }, 0)).rejects.toMatchObject({
       code: 'E_FAULT_UNAVAILABLE',
-      message: 'fault clock is not available here: plain processes share the clock of this machine',
+      message: 'fault clock is not available here: process nodes share the clock of this machine',
     });
     expect(faults.list()).toEqual([]);
     expect(runtime.rules.size).toBe(0);
