@@ -1,4 +1,4 @@
-// Runs `corral try` with the faulty service of examples/jobs/node, and writes a picture of its page to docs/finding.png.
+// Runs `corral try` with the faulty service of examples/jobs/node, and writes a screenshot of its HTML report to docs/finding.png.
 // Needs `npm run build` before, and Debian's Chromium.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -16,13 +16,13 @@ const foundCode = 9;
 
 try {
   const only = ['--only', 'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost'];
-  const words = ['try', '--page', page, ...only, '--', 'node', '--test', 'jobs.test.js'];
+  const words = ['try', '--html', page, ...only, '--', 'node', '--test', 'jobs.test.js'];
   const { status } = spawnSync(join(root, 'packages/cli/bin/corral'), words, {
     cwd: join(root, 'examples/jobs/node'),
     env: { ...process.env, CORRAL_HOME: join(folder, 'home') },
     stdio: 'inherit',
   });
-  if (status !== foundCode) throw new Error(`corral try ended with ${status}, not ${foundCode}`);
+  if (status !== foundCode) throw new Error(`corral try exited with ${status}, not ${foundCode}`);
   const browser = await chromium.launch(browserOptions);
   try {
     const opened = await browser.newPage({ viewport: { width: 1280, height: 100 } });

@@ -1,5 +1,5 @@
-// Package jobs has workers that take jobs from etcd and send a letter for each. Whoever deletes a job
-// may send its letter.
+// Package jobs has workers that take jobs from etcd and send a letter for each. The worker that
+// deletes a job sends its letter.
 package jobs
 
 import (
@@ -18,7 +18,7 @@ func connect(urls string) (*clientv3.Client, error) {
 	return clientv3.New(clientv3.Config{Endpoints: strings.Split(urls, ",")})
 }
 
-// repeated asks again, since etcd is not there at times.
+// repeated retries a request, because etcd can be temporarily unavailable.
 func repeated(request func(context.Context) error) (err error) {
 	for i := 0; i < 50; i++ {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
@@ -44,7 +44,7 @@ func take(etcd *clientv3.Client, key, worker string) (taken bool, err error) {
 	return taken, err
 }
 
-// Work gives the letters that were sent.
+// Work returns the letters that were sent.
 func Work(worker string) (letters []string, err error) {
 	etcd, err := connect("")
 	if err != nil {

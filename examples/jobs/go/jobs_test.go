@@ -9,7 +9,7 @@ import (
 )
 
 func TestEachLetterIsSent(t *testing.T) {
-	// Requests of the test itself never fail there.
+	// Corral injects no faults at this address, so the test's own requests use it.
 	etcd, err := connect(os.Getenv("CORRAL_DIRECT_ENDPOINTS"))
 	if err != nil {
 		t.Fatal(err)

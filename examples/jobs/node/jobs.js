@@ -1,4 +1,4 @@
-// Workers take jobs from etcd and send a letter for each. Whoever deletes a job may send its letter.
+// Workers take jobs from etcd and send a letter for each. The worker that deletes a job sends its letter.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 
@@ -6,7 +6,7 @@ export function connect(urls = process.env.ETCD_ENDPOINTS) {
   return new Etcd3({ hosts: urls.split(',') });
 }
 
-/** etcd is not there at times: ask again. After some failures its client asks nobody for 5 s. */
+/** Retries, because etcd can be unavailable. After some errors the client sends nothing for 5 s. */
 async function repeated(request) {
   for (let i = 0; i < 100; i += 1) {
     try {
@@ -24,7 +24,7 @@ async function take(etcd, key, worker) {
   return succeeded;
 }
 
-/** Gives the letters that were sent. */
+/** Returns the letters that were sent. */
 export async function work(worker = 'w1') {
   const etcd = connect();
   const letters = [];

@@ -1,4 +1,4 @@
-# Workers take jobs from etcd and send a letter for each. Whoever deletes a job may send its letter.
+# Workers take jobs from etcd and send a letter for each. The worker that deletes a job sends its letter.
 import os
 import time
 from urllib.parse import urlsplit
@@ -8,13 +8,13 @@ from etcd3.exceptions import ConnectionFailedError, ConnectionTimeoutError
 
 
 def connect(urls=None):
-    """A client for each member, since it knows one address alone."""
+    """Returns one client per member, because a client accepts only one address."""
     members = map(urlsplit, (urls or os.environ["ETCD_ENDPOINTS"]).split(","))
     return [etcd3.client(host=m.hostname, port=m.port, timeout=5) for m in members]
 
 
 def repeated(members, request):
-    """A member is not there at times: ask the next one. Old clients may rest for 20 s before they connect."""
+    """Retries on the next member, with new clients: an existing one may back off for 20 s before it reconnects."""
     for attempt in range(200):
         try:
             return request(members[attempt % len(members)])
@@ -36,7 +36,7 @@ def take(members, key, worker):
 
 
 def work(worker="w1"):
-    """Gives the letters that were sent."""
+    """Returns the letters that were sent."""
     members = connect()
     letters = []
     for name, meta in repeated(members, lambda etcd: list(etcd.get_prefix("jobs/"))):

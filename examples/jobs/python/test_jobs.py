@@ -6,7 +6,7 @@ import jobs
 
 class JobsTest(unittest.TestCase):
     def test_each_letter_is_sent(self):
-        # Requests of the test itself never fail there.
+        # Corral injects no faults at this address, so the test's own requests use it.
         etcd = jobs.connect(os.environ.get("CORRAL_DIRECT_ENDPOINTS"))[0]
         for i, name in enumerate(["Ann", "Bob", "Cid"]):
             etcd.put("jobs/%d" % i, name)

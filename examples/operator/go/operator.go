@@ -1,4 +1,4 @@
-// Package operator makes one invoice for each order. The invoice is a ConfigMap.
+// Package operator creates one invoice for each order. The invoice is a ConfigMap.
 package operator
 
 import (

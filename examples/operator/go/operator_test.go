@@ -15,7 +15,7 @@ import (
 	metrics "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 )
 
-// k8s has no cache: it asks the API server.
+// k8s has no cache: it reads directly from the API server.
 var k8s client.Client
 
 func must(err error) {
@@ -44,7 +44,7 @@ func TestMain(m *testing.M) {
 
 	m.Run()
 
-	// The manager ends first, since the API server would wait for its watches.
+	// Stop the manager first, or the API server would wait for its watches to close.
 	cancel()
 	must(<-ended)
 }
@@ -59,7 +59,7 @@ func TestOrderGetsOneInvoice(t *testing.T) {
 	defer k8s.DeleteAllOf(ctx, &corev1.ConfigMap{}, namespace, label)
 	defer k8s.Delete(ctx, order)
 
-	// A controller whose first request fails waits 10 s before it asks again.
+	// A controller whose first request fails waits 10 s before it retries.
 	for limit := time.Now().Add(15 * time.Second); order.Status.Invoice == ""; {
 		time.Sleep(50 * time.Millisecond)
 		err := k8s.Get(ctx, client.ObjectKeyFromObject(order), order)

@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// Order is the resource of crd.yaml.
+// Order is the custom resource defined in crd.yaml.
 type Order struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -19,7 +19,7 @@ type OrderSpec struct {
 }
 
 type OrderStatus struct {
-	// Invoice names a ConfigMap. The order is done when it has one.
+	// Invoice is the name of a ConfigMap. The order is complete once this is set.
 	Invoice string `json:"invoice,omitempty"`
 }
 
@@ -43,7 +43,7 @@ func (list *OrderList) DeepCopyObject() runtime.Object {
 	return twin
 }
 
-// AddToScheme makes orders known to clients.
+// AddToScheme registers the Order types with a scheme.
 func AddToScheme(scheme *runtime.Scheme) {
 	version := schema.GroupVersion{Group: "shop.example.com", Version: "v1"}
 	scheme.AddKnownTypes(version, &Order{}, &OrderList{})

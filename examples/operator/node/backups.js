@@ -1,5 +1,5 @@
-// Each config map with the label `backup` orders a backup. This controller starts one job for it,
-// and notes in the order how far that is.
+// Each config map with the label `backup` is an order for a backup. This controller starts one job for it,
+// and records the job's progress in the order.
 import { inform, workQueue } from './kubernetes.js';
 
 export async function start(kube) {

@@ -3,7 +3,7 @@ import test from 'node:test';
 import { start } from './backups.js';
 import { connect, eventually } from './kubernetes.js';
 
-// Requests of the test itself never fail there.
+// Corral injects no faults at this address, so the test's own requests use it.
 const kube = connect({ kubeconfig: process.env.CORRAL_DIRECT_KUBECONFIG });
 const orders = kube.resource('v1', 'ConfigMap');
 const jobs = kube.resource('batch/v1', 'Job');

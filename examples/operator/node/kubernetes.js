@@ -1,12 +1,12 @@
-// What a controller needs of client-go, in small: a client, an informer and a work queue.
-// It reads a kubeconfig that is JSON, with a token, as Corral writes it.
+// A minimal version of what client-go provides to a controller: a client, an informer and a work queue.
+// It only reads kubeconfig files like Corral's: JSON, with a token.
 import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import { basename } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** `close()` ends its requests, and the informers and queues that were made with it. */
+/** `close()` aborts the client's requests, and stops the informers and queues created with it. */
 export function connect({
   kubeconfig = process.env.KUBECONFIG,
   userAgent = basename(process.argv[1]),
@@ -31,7 +31,7 @@ export function connect({
     });
   }
 
-  /** As client-go does, it sends a request again where the server says when. */
+  /** Like client-go, retries a request if the server sends Retry-After. */
   async function open(method, path, body) {
     for (let attempt = 1; ; attempt += 1) {
       const response = await send(method, path, body);
@@ -48,7 +48,7 @@ export function connect({
 
   return {
     signal,
-    /** `namespace` is null for a kind that has none. */
+    /** `namespace` is null for a cluster-scoped kind. */
     resource: (apiVersion, kind, namespace = 'default') =>
       resource({ open, signal }, { apiVersion, kind, namespace }),
     close() {
@@ -73,7 +73,7 @@ function resource({ open, signal }, { apiVersion, kind, namespace }) {
     updateStatus: (object) => ask('PUT', `${all}/${object.metadata.name}/status`, whole(object)),
     patch: (name, changes) => ask('PATCH', `${all}/${name}`, changes),
     delete: (name) => ask('DELETE', `${all}/${name}`),
-    /** The events behind `query.resourceVersion`, until the server ends them. */
+    /** Yields the events after `query.resourceVersion`, until the server closes the watch. */
     async *watch(query) {
       const response = await open('GET', `${all}?watch=true&${new URLSearchParams(query)}`);
       let rest = '';
@@ -101,9 +101,9 @@ export function ignore(code) {
 }
 
 /**
- * Keeps a cache of `objects`, and gives it when it is filled. `changed(object, old)` hears of new
- * and changed ones. `deleted(object)` gets `{ finalStateUnknown: object }` where only a new list
- * showed that one is gone.
+ * Keeps a cache of `objects`, and returns it once it is filled. `changed(object, old)` is called for
+ * new and changed objects. `deleted(object)` receives `{ finalStateUnknown: object }` if the deletion
+ * was only noticed by listing again.
  */
 export function inform(objects, { query = {}, changed = () => {}, deleted = () => {} } = {}) {
   const known = new Map();
@@ -148,7 +148,7 @@ export function inform(objects, { query = {}, changed = () => {}, deleted = () =
         await watch();
         failures = 0;
       } catch (error) {
-        // The server no longer has the events since then.
+        // The server no longer has the events since that resource version.
         if (error.code === 410) resourceVersion = undefined;
         await sleep(backoffMs(failures++), undefined, { ref: !objects.signal.aborted });
       }
@@ -159,8 +159,8 @@ export function inform(objects, { query = {}, changed = () => {}, deleted = () =
 }
 
 /**
- * Names that wait for `reconcile(name)`, each of them once. From `run(reconcile)` on, one after the
- * other has its turn. It gets another after an error, or where the result has `requeueAfterMs`.
+ * A deduplicated queue of names. `run(reconcile)` calls `reconcile(name)` for one name at a time.
+ * A name is requeued after an error, or if the result has `requeueAfterMs`.
  */
 export function workQueue({ signal }) {
   const waiting = new Set();
@@ -173,7 +173,7 @@ export function workQueue({ signal }) {
     wake();
   }
 
-  /** Of two times for one name, the earlier one counts. */
+  /** If a name is scheduled twice, the earlier time wins. */
   function addAfter(name, ms) {
     const at = performance.now() + ms;
     if (later.get(name)?.at <= at) return;
@@ -213,7 +213,7 @@ function backoffMs(failures) {
   return Math.min(5 * 2 ** failures, 1000);
 }
 
-/** For tests: the result of `check` as soon as it throws no more, or its error after 6 s. */
+/** For tests: polls `check` until it stops throwing and returns its result, or rethrows after 6 s. */
 export async function eventually(check) {
   const end = performance.now() + 6000;
   for (;;) {

@@ -28,7 +28,7 @@ describe('corral run', () => {
     expect(code).toBe(7);
     // The output is on the screen already, and nothing has happened to the cluster.
     expect(stderr).toMatch(
-      /^to err\n\ncorral: the command ended with 7 after \d\.\d s\nagain: corral run .*\n$/,
+      /^to err\n\ncorral: the command exited with 7 after \d\.\d s\nReproduce: corral run .*\n$/,
     );
     expect(stdout).toMatch(/^to out\n\{"etcdserver":/);
     expect(Cluster.list(home)).toEqual([]);
@@ -48,13 +48,13 @@ describe('corral run', () => {
 
     it('tells its last lines between the events of the cluster', () => {
       expect(ran.stderr).toMatch(
-        /command ended with 3 .*\n +…\n(?: +\d+\.\d\d s {2}\| has it\n)+ +\d+\.\d\d s {2}n1 was killed\n(?:.*(?:has it|…)\n)* +\d+\.\d\d s {2}\| lost it\n/,
+        /command exited with 3 .*\n +…\n(?: +\d+\.\d\d s {2}\| has it\n)+ +\d+\.\d\d s {2}n1 was killed\n(?:.*(?:has it|…)\n)* +\d+\.\d\d s {2}\| lost it\n/,
       );
     });
 
     it('gives the command that repeats it', () => {
       expect(ran.stderr).toMatch(
-        /again: corral run --central 1 --fault 'kill n1 @900ms' -- sh -c '/,
+        /Reproduce: corral run --central 1 --fault 'kill n1 @900ms' -- sh -c '/,
       );
     });
   });
@@ -65,7 +65,7 @@ describe('corral run', () => {
     const options = ['--repeat', '3', '--seed', '5', '--fault', 'pause n1 --for 100ms'];
     const { code, stderr } = await corral(...small, ...options, '--', 'sh', '-c', script);
 
-    expect(stderr).toMatch(/passed without a fault in .*; seed 5\n/);
+    expect(stderr).toMatch(/the baseline run passed in .*; seed 5\n/);
     expect(stderr).toContain('passed 3 of 3\n');
     expect(code).toBe(0);
   });
@@ -74,7 +74,7 @@ describe('corral run', () => {
     const { code, stderr } = await corral(...small, '--fault', 'kill n1 @1h', '--', 'true');
 
     expect(stderr).toMatch(
-      /^corral: no request reached the cluster\.\n(?: .*\n)+E_FAULT_LATE \(11\) {2}the command passed, but ended after \d\.\d s, before/,
+      /^corral: no request reached the cluster\.\n(?: .*\n)+E_FAULT_LATE \(11\) {2}the command passed, but exited after \d\.\d s, before/,
     );
     expect(stderr).toMatch(/fix +corral run --central 1 --fault 'kill n1' -- true {2}#/);
     expect(code).toBe(11);
@@ -94,7 +94,7 @@ describe('corral run', () => {
     const { code, stderr } = await corral(...small, ...faults, '--', 'sleep', '1');
 
     expect(stderr).toMatch(
-      /^corral: the command ended before the fault came: kill n1\ncorral: no request reached/,
+      /^corral: the command exited before this fault was injected: kill n1\ncorral: no request reached/,
     );
     expect(code).toBe(0);
   });
@@ -108,7 +108,7 @@ describe('corral run', () => {
   ])('does not run the command for the fault %s, which cannot be', async (fault, code) => {
     const ran = await corral(...small, '--fault', `${fault} @1s`, '--', 'echo', 'ran');
 
-    expect(ran.stderr).toContain(`corral: no fault "${fault}"`);
+    expect(ran.stderr).toContain(`corral: cannot inject the fault "${fault}"`);
     expect([ran.code, ran.stdout]).toEqual([code, '']);
   });
 
@@ -127,7 +127,7 @@ describe('corral run', () => {
     const options = ['--repeat', '3', '--fault', 'kill n1 @1s'];
     const { code, stderr } = await corral(...small, ...options, '--', 'sh', '-c', script);
 
-    expect(stderr).toBe('corral: passed 3 of 3; 2 more ended before any fault came\n');
+    expect(stderr).toBe('corral: passed 3 of 3; 2 more finished before any fault was injected, and did not count\n');
     expect(readFileSync(join(home, 'runs'), 'utf8')).toHaveLength(5);
     expect(code).toBe(0);
   });
@@ -168,11 +168,11 @@ describe('corral run', () => {
   });
 
   it.each([
-    [['--fault', 'kill leader 2s', '--', 'true'], 2, 'a time begins with @'],
-    [['--', 'no-such-program'], 127, 'there is no program no-such-program'],
-    [['--repeat', '0', '--', 'true'], 2, 'at least one run is needed'],
-    [['--fault', 'kil leader', '--', 'true'], 2, "--fault 'kil leader': there are kill, pause"],
-    [['--fault', 'kill leader @soon', '--', 'true'], 2, '@soon is no time'],
+    [['--fault', 'kill leader 2s', '--', 'true'], 2, 'a time must start with @'],
+    [['--', 'no-such-program'], 127, 'command not found: no-such-program'],
+    [['--repeat', '0', '--', 'true'], 2, '--repeat 0: must be at least 1'],
+    [['--fault', 'kil leader', '--', 'true'], 2, "--fault 'kil leader': unknown fault. Use one of kill, pause"],
+    [['--fault', 'kill leader @soon', '--', 'true'], 2, '@soon is not a valid time'],
   ])('refuses %j before it boots anything', async (words, code, message) => {
     const ran = await corral('run', ...words);
 

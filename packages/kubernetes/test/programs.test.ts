@@ -36,12 +36,12 @@ it('says which program is missing, and how to get it', () => {
   expect(() => findPrograms({ PATH }, { hasControllers: true })).toThrow(
     expect.objectContaining({
       code: 'E_PROGRAM_MISSING',
-      message: 'there is no kube-controller-manager in KUBEBUILDER_ASSETS or on PATH',
+      message: 'kube-controller-manager was not found in KUBEBUILDER_ASSETS or on PATH',
       remedies: [expect.stringContaining('kubernetes-server')],
     }),
   );
   expect(() => findPrograms({ TEST_ASSET_KUBE_APISERVER: '/none', PATH }, alone)).toThrow(
-    'TEST_ASSET_KUBE_APISERVER names /none, which is no program',
+    'TEST_ASSET_KUBE_APISERVER is set to /none, which is not an executable file',
   );
 });
 

@@ -56,7 +56,7 @@ async function searchUntil(
       checkSomethingWasPossible(session, contact);
       return resultsOf(session, jobs, runner);
     }
-    say('no test both passes alone and sends requests, so every run is of the whole command\n');
+    say('no test that sends requests passes in isolation, so each run executes the whole command\n');
     [runner, tests] = [undefined, [undefined]];
   }
 }
@@ -92,9 +92,10 @@ function checkSomethingWasPossible(
     const how = failed
       ? 'failed'
       : runs.length === 0
-        ? 'did not end'
-        : `passed or were skipped${deadline.isOver ? ', as far as there was time' : ''}`;
-    throw contact.unreached(`, and the tests ${how}`, failed && linesOf(failed).slice(-outputMax));
+        ? 'did not finish'
+        : `passed or were skipped${deadline.isOver ? ' until time ran out' : ''}`;
+    const check = failed ? '. If the cause in the output below is not the connection, fix that first' : '';
+    throw contact.unreached(`, and the tests ${how}${check}`, failed && linesOf(failed).slice(-outputMax));
   }
   const requests = subjects.flatMap((one) => one.requests);
   const hasVictim = requests.some(
@@ -102,7 +103,7 @@ function checkSomethingWasPossible(
   );
   if (deadline.isOver && kill !== undefined && !hasVictim) {
     wishes.say(
-      `--kill ${kill}: no process with that word has written so far, so none was killed\n`,
+      `--kill ${kill}: no matching process sent a write before the search stopped, so none was killed\n`,
     );
   }
   if (deadline.isOver) return;
@@ -125,22 +126,22 @@ function unfitError(subject: Subject, { protocol: { run } }: WholeSearch): Clust
   const { tries, failed } = subject.plain;
   const name = nameOf(subject);
   if (reason === 'flaky') {
-    const message = `${name} failed ${failed} of ${tries} runs without a fault, and no two of its writes could change places`;
+    const message = `${name} failed ${failed} of ${tries} runs without a fault, and it has no concurrent writes that Corral could reorder`;
     return new ClusterError('E_FAILED', message, {
-      remedies: [`make it pass by itself first: ${run} --repeat 20 -- COMMAND`],
+      remedies: [`make it pass without faults first: ${run} --repeat 20 -- COMMAND`],
     });
   }
   const often = tries === 2 ? 'twice' : `${tries} times`;
   const what =
     reason === 'fails-alone'
-      ? `exits with ${shown.code} without a fault, ${often} in a row`
+      ? `exited with ${shown.code} without a fault, ${often} in a row`
       : asideWords[reason];
   const lines = linesOf(shown).slice(-outputMax);
   return new ClusterError(
     'E_FAILED',
     `${name} ${what}:\n${lines.map((line) => `  ${line}`).join('\n')}`,
     {
-      remedies: [`make it pass by itself first: ${run} -- COMMAND`],
+      remedies: [`make it pass without faults first: ${run} -- COMMAND`],
     },
   );
 }

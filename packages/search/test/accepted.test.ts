@@ -82,7 +82,7 @@ describe('a file of version 1', () => {
 
 it.each([
   ['<<<<<<< HEAD', 'JSON'],
-  ['null', 'no "version"'],
+  ['null', '"version" must be 1 or 2'],
   ['{"version":1,"accepted":3}', '"accepted" is not a list'],
   ['{"version":2,"faults":[{"test":"a"}]}', '"faults" is not a list'],
   ['{"version":3}', 'needs a newer Corral'],

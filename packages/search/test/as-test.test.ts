@@ -32,7 +32,7 @@ describe('a finding as a test', () => {
 
   it('says where its count begins', () => {
     expect(asTest({ ...lost, count: 2 }, ['go', 'test'])?.where).toBe(
-      'In a Go test, before the first such request of your tests',
+      'In a Go test, before your tests first send this request',
     );
   });
 

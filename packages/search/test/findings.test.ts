@@ -180,11 +180,11 @@ describe('findings', () => {
       [],
     ]);
     const report = renderFindings(found, ['go', 'test'], ['--port 4001'], ['GOFLAGS=-race']);
-    expect(report).toMatch(/^3 findings, from 4 of 4 faults\n/);
+    expect(report).toMatch(/^3 findings, caused by 4 of 4 faults\n/);
     expect(report).toContain('    failed: TestA\n    at a_test.go:7\n    lost\n');
     expect(report).toContain('  The same assertion fails with:\n    b#1=answer-lost\n');
     expect(report).toContain(
-      "Again:  GOFLAGS=-race corral try --test TestA --only 'a#1=answer-lost' --port 4001 -- go test\n",
+      "Reproduce:  GOFLAGS=-race corral try --test TestA --only 'a#1=answer-lost' --port 4001 -- go test\n",
     );
   });
 
@@ -233,22 +233,22 @@ describe('the report', () => {
     ];
     const found = findingsOf([brokenBy(lost, { output, seen })], [], none);
 
-    expect(renderFindings(found, ['python3', 'my test.py'])).toBe(`1 finding, from 1 of 1 fault
+    expect(renderFindings(found, ['python3', 'my test.py'])).toBe(`1 finding, caused by 1 of 1 fault
 
 ✗ Your test exited with 1:
     sent: ["to Bob"]
 
-  The response to this request was lost, after etcd had applied it:
-    Put queue/0   (#1)
+  The response to this request was lost after etcd had applied the request:
+    Put queue/0   (occurrence #1)
 
-    386 ms  Put queue/0   taken, response lost  <- the fault
+    386 ms  Put queue/0   OK, response lost  <- injected fault
     496 ms  Put queue/0   condition did not hold  <- retry
-    700 ms  Put queue/0   taken
+    700 ms  Put queue/0   OK
 
-  The retry met what the first attempt had done, and took that for a conflict.
-  Make the write idempotent: store an ID of your own with it, and check for that ID after an error or a failed condition. Some clients retry by themselves.
-  Failed 3 of 3 times with this fault, 0 of 1 without it.
-  Again:  corral try --only 'Put queue/0#1=answer-lost' -- python3 'my test.py'
+  The condition of the retry failed because the first attempt had already been applied.
+  Make the write idempotent: store a request ID with it, and check for that ID after an error or a failed condition. Note that some clients retry automatically.
+  Failed in 3 of 3 runs with this fault, and in 0 of 1 without it.
+  Reproduce:  corral try --only 'Put queue/0#1=answer-lost' -- python3 'my test.py'
   In a Python test:  with corral.fail_next("Put queue/0", "answer-lost"):  # from examples/testing/corral.py
 
 `);
@@ -267,13 +267,14 @@ describe('the report', () => {
     const found = findingsOf([brokenBy(lost, { output, seen: [hit, ...noise, later] })], [], none);
 
     expect(renderFindings(found, ['true'])).toContain(`
-    386 ms  A  Put a   taken, response lost  <- the fault
-    400 ms  B  Put n0   taken
+    386 ms  A  Put a   OK, response lost  <- injected fault
+    400 ms  B  Put n0   OK
 `);
     expect(renderFindings(found, ['true'])).toContain(`
-    406 ms  B  Put n6   taken
+    406 ms  B  Put n6   OK
          …
-    900 ms  C  Put a   taken
+    900 ms  C  Put a   OK
+    (Each letter stands for one client.)
 `);
   });
 
@@ -282,8 +283,8 @@ describe('the report', () => {
       renderFindings(findingsOf([brokenBy(lost, shown)], [], none), ['go', 'test']);
 
     expect(reportOf({ usesDirect: false })).toContain(`without it.
-  If the test itself sent this request, point it at CORRAL_DIRECT_ENDPOINTS, which has no faults.
-  Again:  corral try `);
+  If this request comes from the test code, send it to CORRAL_DIRECT_ENDPOINTS, where no faults are injected.
+  Reproduce:  corral try `);
     expect(reportOf({ usesDirect: true })).not.toContain('CORRAL_DIRECT_ENDPOINTS');
   });
 
@@ -291,8 +292,8 @@ describe('the report', () => {
     [
       'that gave up',
       { lengthMs: 412 },
-      `      0 ms  etcd refuses connections  <- the fault
-    412 ms  the test had ended, before etcd was there
+      `      0 ms  etcd refuses connections  <- injected fault
+    412 ms  the test finished before etcd had started
 
   The application gave up after 0.4 s.
 `,
@@ -300,19 +301,19 @@ describe('the report', () => {
     [
       'that never came back',
       { lengthMs: 9_000 },
-      `      0 ms  etcd refuses connections  <- the fault
+      `      0 ms  etcd refuses connections  <- injected fault
    2000 ms  etcd accepts connections
 
-  etcd was there after 2.0 s, but the application sent it no request.
+  etcd was available after 2.0 s, but the application never sent a request.
 `,
     ],
     [
       'that came back too late for its test',
       { lengthMs: 9_000, seen: [seenOf({ at: 5_120 })] },
       `   2000 ms  etcd accepts connections
-   5120 ms  Put queue/0   taken
+   5120 ms  Put queue/0   OK
 
-  The first request arrived after 5.1 s, and the test failed all the same.
+  The first request arrived after 5.1 s, but the test still failed.
 `,
     ],
   ])('tells of a store that came up late to a program %s', (_, given, story) => {
@@ -369,11 +370,11 @@ describe('the report', () => {
   });
 
   it('tells why a request that came could not fail', () => {
-    const seen = [seenOf({ problem: 'it came from no process that may be killed' })];
+    const seen = [seenOf({ problem: 'the request did not come from a process that may be killed' })];
     const missed: Outcome = { ...brokenBy(lost, { seen }), verdict: 'missed' };
 
     expect(renderFindings(findingsOf([missed], [], none), ['true'])).toMatch(
-      /^Nothing was tried: it came from no process that may be killed\n/,
+      /^No fault was injected: the request did not come from a process that may be killed\n/,
     );
   });
 
@@ -382,7 +383,7 @@ describe('the report', () => {
     const seen = ['Get a', 'Put queue/1'].map((name) => seenOf({ name, text: name }));
     const found = findingsOf([{ ...missed, shown: attempt(0, { seen }) }], [], none);
 
-    expect(renderFindings(found, ['true'])).toContain('It sent:\n    Put queue/1\n    Get a\n');
+    expect(renderFindings(found, ['true'])).toContain('Requests that were sent:\n    Put queue/1\n    Get a\n');
   });
 
   it('calls nobody safe with whom little was tried, in whatever form', () => {
@@ -396,13 +397,13 @@ describe('the report', () => {
     writeJunit(junit, found, ['true']);
 
     expect(renderFindings(found, ['true'])).toBe(
-      'Too little was tried: no finding in 1 of 3 faults\n\n' +
-        '✓ survived: response lost (1)\n- no time for 2 faults:\n' +
+      'Not enough coverage: no findings, but only 1 of 3 faults produced a result\n\n' +
+        '✓ survived: answer-lost (1)\n- 2 faults not tried (out of time):\n' +
         '    Put queue/0#2=answer-lost\n    Put queue/0#2=answer-lost\n',
     );
     expect(verdictOf(found)).toBe('untested');
     expect(objectOf(found, ['true'])).toMatchObject({ verdict: 'untested' });
-    expect(readFileSync(page, 'utf8')).toContain('Too little was tried');
+    expect(readFileSync(page, 'utf8')).toContain('Not enough coverage');
     expect(readFileSync(junit, 'utf8')).toMatch(/tests="4" failures="0" skipped="2" errors="1"/);
     expect(verdictOf(findingsOf([survived], [other], none))).toBe('survived');
     expect(verdictOf(findingsOf([], [], none))).toBe('untested');

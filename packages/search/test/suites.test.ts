@@ -172,7 +172,7 @@ it('sets aside the tests that cannot be judged, says why, and searches the other
   ]);
   expect([verdictOf(found), found.survived]).toEqual(['broken', []]);
   expect(renderFindings(found, ['played'])).toContain(
-    '    red fails without a fault: it is red, or cannot run alone (always wrong)\n',
+    '    red fails without a fault: it is broken, or depends on other tests (always wrong)\n',
   );
 });
 
@@ -247,9 +247,9 @@ describe('the three ranks', () => {
       passedUp: [{ test: 'a' }],
     });
     expect(renderFindings(found, ['played'])).toMatch(
-      /^No finding in the fault: 0 survived, 1 passed up.*add --strict/s,
+      /^No findings with the fault: 0 survived, 1 propagated.*add --strict/s,
     );
-    expect(junitOf(found)).toContain(`<skipped message="passed up: ${injected.message}"/>`);
+    expect(junitOf(found)).toContain(`<skipped message="error propagated to the test: ${injected.message}"/>`);
   });
 
   it.each([{ isStrict: true }, { only: [{ name: 'Put a', count: 1, kind: 'refused' } as const] }])(
@@ -330,7 +330,7 @@ describe('jobs', () => {
   it('stay one where the tests fail beside each other', async () => {
     const { found, said } = await searchPlayed(many(withPort), { jobs: 4 });
 
-    expect(said).toMatch(/one job at a time: a fails beside itself\n +address already in use/);
+    expect(said).toMatch(/one job at a time: a fails when it runs in parallel with itself\n +address already in use/);
     expect([found.survived.length, found.missed, asideIn(found)]).toEqual([6, [], []]);
   });
 
@@ -339,7 +339,7 @@ describe('jobs', () => {
 
     const { found, said } = await searchPlayed(tests, { jobs: 4 });
 
-    expect(said).toContain('fails beside other runs, and now runs alone');
+    expect(said).toContain('fails when other tests run in parallel, so it runs serially');
     expect([found.survived.length, found.missed, asideIn(found)]).toEqual([8, [], []]);
   });
 
@@ -403,7 +403,7 @@ describe('the time', () => {
 
     expect(runs.length).toBeLessThan(2);
     expect(renderFindings(found, ['played'])).toMatch(
-      /^No fault was tried: the time was over.*One run takes more than .* raise --time/s,
+      /^No fault was tried: time ran out.*A single run takes longer than .* Raise --time/s,
     );
     expect(verdictOf(found)).toBe('untested');
   });
@@ -422,7 +422,11 @@ describe('the time', () => {
     );
 
     expect(renderFindings(found, ['played'])).toMatch(
-      /^Too little was tried: no finding in 3 of 3 faults, and nothing is known of 5 tests\n.*3 of 8 tests got a fault; no time for 5\.\nA complete search would take about/s,
+      /^Not enough coverage: no findings, but 5 tests could not be checked\n.*injected into 3 of 8 tests; 5 not run \(interrupted\)\.\nThe search was interrupted before it finished\.\n$/s,
+    );
+    const late = { ...found, coverage: { ...found.coverage!, isInterrupted: false } };
+    expect(renderFindings(late, ['played'])).toMatch(
+      /5 not run \(out of time\)\.\nA complete search would take about .* Raise --time/,
     );
   });
 });
@@ -481,14 +485,14 @@ describe('before any request has arrived', () => {
     async (setting) => {
       const { found, said } = await searchOn(setting).searched;
 
-      expect(said).toContain('now also at localhost:2379');
-      expect(said).not.toContain('side by side');
+      expect(said).toContain('now also listens on localhost:2379');
+      expect(said).not.toContain('in parallel');
       expect(verdictOf(found)).toBe('survived');
     },
   );
 
   it('it gives the port up for more jobs where only the first test was silent', async () => {
-    expect((await searchOn({ asks: 'by-variable' }).searched).said).toContain('jobs side by side');
+    expect((await searchOn({ asks: 'by-variable' }).searched).said).toContain('jobs in parallel');
   });
 
   it.each<Setting>([{}, { isWhole: true }, { isNamed: true }])(
@@ -496,7 +500,7 @@ describe('before any request has arrived', () => {
     async (setting) => {
       const { state, searched } = searchOn({ ...setting, isFree: false });
 
-      await expect(searched).rejects.toThrow(/port 2379 is taken.*embedded etcd/s);
+      await expect(searched).rejects.toThrow(/port 2379 is in use.*embedded etcd/s);
       expect(state.runs).toEqual(['whole']);
     },
   );

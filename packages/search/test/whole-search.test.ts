@@ -78,14 +78,14 @@ describe('a search that is called off', () => {
 
     expect(formsOf(found)).toEqual([
       'untested',
-      'No finding, but 1 run to review',
+      'No findings, but 1 run to review',
       'tests="3" failures="0" skipped="0" errors="1"',
     ]);
     expect(renderFindings(found, ['true'])).toContain(
-      'the cause; failed 1 of 1 times with it, 0 of 3 without\n',
+      'the cause; failed in 1 of 1 runs with the fault, and in 0 of 3 without it\n',
     );
     expect(renderFindings(found, ['true'])).toContain(
-      "  corral try --only 'Put c#1=refused' -- true",
+      "  Reproduce:  corral try --only 'Put c#1=refused' -- true",
     );
   });
 });
@@ -121,7 +121,7 @@ describe('similar requests', () => {
     const found = await searchWith(command, { cases: [a], similar: [b, c] });
 
     expect(renderFindings(found, ['true'])).toContain(
-      '- not tried: 2 faults at similar requests, which a search without findings goes on to\n',
+      '- 2 faults at similar requests not tried (Corral tries these once the findings are fixed or accepted)\n',
     );
   });
 
@@ -132,7 +132,7 @@ describe('similar requests', () => {
 
     expect(formsOf(found)).toEqual([
       'survived',
-      'Your application survived the 1 fault that was tried, of 3',
+      'Your application survived the 1 fault that was tried (out of 3)',
       'tests="3" failures="0" skipped="2" errors="0"',
     ]);
     expect(objectOf(found, ['true'])).toMatchObject({
@@ -146,7 +146,7 @@ it('says in all forms that accepted findings are known', async () => {
 
   expect(formsOf(withAccepted(found))).toEqual([
     'survived',
-    'No new finding: the tests fail with 1 accepted fault',
+    'No new findings: the tests fail with 1 accepted fault',
     'tests="1" failures="0" skipped="1" errors="0"',
   ]);
 });
@@ -159,7 +159,7 @@ it('is no success in any form when a cluster has broken down', async () => {
 
   expect(formsOf(await searchWith(command, { cases: [a, b, c] }))).toEqual([
     'untested',
-    'No verdict: the search broke off: no leader within 60 s',
+    'No result: the search was aborted: no leader within 60 s',
     'tests="4" failures="0" skipped="1" errors="1"',
   ]);
 });

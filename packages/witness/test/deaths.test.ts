@@ -13,5 +13,5 @@ it.each(['killed-before', 'killed-after'] as const)('%s misses a process that is
   const isDead = deaths.doom(kind, entry, {} as Connection) || deaths.taken(entry);
 
   expect([isDead, entry.failure]).toEqual([false, undefined]);
-  expect(entry.problem).toBe('its process had already exited');
+  expect(entry.problem).toBe('the process that sent the request had already exited');
 });

@@ -208,7 +208,7 @@ describe.each(stores)('before %s', (_, start) => {
     const [seen] = witness.seen;
     expect(seen).toMatchObject({
       answer: 'taken',
-      problem: 'nobody else wrote these keys meanwhile',
+      problem: 'no other request wrote these keys while this one was delayed',
     });
     expect(seen?.failure).toBeUndefined();
   });
@@ -231,7 +231,7 @@ describe.each(stores)('before %s', (_, start) => {
 
     await client.call('range', { key: 'lock' });
 
-    expect(witness.seen.at(-1)?.problem).toBe('its leases had already expired');
+    expect(witness.seen.at(-1)?.problem).toBe("the application's leases had already expired");
     expect(witness.seen.at(-1)).not.toHaveProperty('failure');
   });
 

@@ -38,8 +38,8 @@ it.each([
   ['lease-expired', 'lease-expired needs a lease that the application holds'],
   ['leader-killed', 'nobody leads'],
   ['renewal-lost', 'renewal-lost needs a lease renewal'],
-  ['watch-ended', 'watch-ended needs a watch, or an event of one'],
-  ['watch-compacted', 'watch-compacted needs an event of a v3 watch'],
+  ['watch-ended', 'watch-ended needs a watch or a watch event'],
+  ['watch-compacted', 'watch-compacted needs a v3 watch event'],
 ] as const)('%s misses a put, which passes', async (kind, problem) => {
   const [witness, client] = await powerless();
   const { came } = witness.failNext('Put a', kind, 1);
@@ -58,13 +58,13 @@ it('lease-expired misses while the lease cannot be revoked', async () => {
     const { came } = witness.failNext(`Put ${key}`, 'lease-expired', 1);
     await client.call('put', { key });
 
-    expect((await came).problem).toContain('leaseRevoke: no member answers');
+    expect((await came).problem).toContain('leaseRevoke: no member responded');
     expect(await came).not.toHaveProperty('failure');
   }
 });
 
 it.each([
-  ['watch-compacted', 'no member answers'],
+  ['watch-compacted', 'no member responded'],
   ['leader-killed', 'nobody leads'],
 ] as const)('%s that misses at an event has only ended its watch', async (kind, problem) => {
   const [witness, client] = await powerless();

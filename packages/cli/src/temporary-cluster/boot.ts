@@ -50,15 +50,15 @@ export function checkBootFlags({ tls, kubernetes, controllers, port, env }: Boot
   const isAddressGiven = [readPorts(port) ?? [], readEnvTemplates(env)].flat().length > 0;
   if (isAddressGiven && kubernetes === true) {
     throw new UsageError(
-      `${port === undefined ? '--env' : '--port'} is for clients of etcd; with --kubernetes, tests find the API server by KUBECONFIG`,
+      `${port === undefined ? '--env' : '--port'} only applies to etcd clients; with --kubernetes, tests find the API server through KUBECONFIG`,
     );
   }
   if (controllers === true && kubernetes !== true) {
-    throw new UsageError('--controllers are those of Kubernetes: add --kubernetes');
+    throw new UsageError('--controllers requires --kubernetes');
   }
   if (tls === true && kubernetes === true) {
     throw new UsageError(
-      '--tls is for clients of etcd; an API server always speaks TLS: leave it out',
+      '--tls only applies to etcd clients; remove it, because the API server always uses TLS',
     );
   }
 }
@@ -74,7 +74,7 @@ export async function membersOf(cluster: Cluster): Promise<readonly string[]> {
 /** Nobody waits for a boot to learn that a word is wrong. Throws ClusterError E_PROGRAM_MISSING. */
 export function requireProgram([file = '']: readonly string[], { environment }: Context): void {
   if (file.includes('/') || findTool(file, withUsersPath(environment), []) !== undefined) return;
-  throw new ClusterError('E_PROGRAM_MISSING', `there is no program ${file} on this machine`);
+  throw new ClusterError('E_PROGRAM_MISSING', `command not found: ${file}`);
 }
 
 /** `what` is the command of corral, and begins the cluster's name. Its keeper serves `ports`. */
@@ -101,8 +101,8 @@ export async function bootTemporaryCluster(
     ignoreUnknown: false,
   };
   context.onLeave({
-    undoing: `"${name}" is removed`,
-    hint: `to remove its cluster: corral down ${name}`,
+    undoing: `removing the cluster "${name}"`,
+    hint: `to remove the cluster: corral down ${name}`,
   });
   const progress = progressOf(
     { ...flags, quiet: flags.verbose !== true },
@@ -118,7 +118,7 @@ export async function bootTemporaryCluster(
   }).finally(() => progress.close());
   const { etcd } = cluster.plan;
   if (etcd !== undefined && flags.quiet !== true) {
-    tell(context, `corral: the members run etcd ${etcd.version}, ${etcd.file}\n`);
+    tell(context, `corral: the members run etcd ${etcd.version} (${etcd.file})\n`);
   }
   return cluster;
 }

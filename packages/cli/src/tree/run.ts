@@ -22,41 +22,53 @@ export function addRun(
     addStore(
       program
         .command('run')
-        .description('run a command with a cluster of its own, break that meanwhile, and remove it')
-        .argument('<command...>', 'the command; what begins with -- or here is its own')
+        .description('run a command against a temporary cluster, optionally injecting faults')
+        .argument('<command...>', 'the command to run; all remaining arguments are passed to it')
         .option(
           '--fault <fault>',
-          "in the words of corral fault, with its time: 'kill leader @2s'; also several; without a time chance says",
+          "inject a fault, written as for corral fault plus a time: 'kill leader @2s'; without a time, a random one is used; repeatable",
           collect,
           [],
         )
-        .option('--repeat <number>', 'run it so often, until it fails', '1')
-        .option('--seed <number>', 'the same times by chance again')
+        .option('--repeat <number>', 'run the command this many times, stopping at the first failure', '1')
+        .option('--seed <number>', 'seed for the random fault times, to reproduce a run')
         .option(...portOption)
         .option(...envOption)
         .option(...kubernetesOption)
         .option(...controllersOption)
-        .option('--tls', 'https addresses, with their CA in ETCDCTL_CACERT')
-        .option('--central <number>', 'central nodes (default: 3)')
-        .option('--workers <number>', 'workers (default: 0)')
-        .option('--store <store>', 'corral or etcd')
-        .option('--failover <way>', 'etcd or quick, as in corral up')
-        .option('--runtime <runtime>', 'process or docker (default: process)'),
+        .option('--tls', 'serve https endpoints; the CA certificate is in $ETCDCTL_CACERT')
+        .option('--central <number>', 'number of etcd members (default: 3)')
+        .option('--workers <number>', 'number of worker nodes (default: 0)')
+        .option('--store <store>', "corral (Corral's etcd, the default) or etcd (real etcd)")
+        .option('--failover <mode>', 'failover mode: etcd or quick, as for corral up')
+        .option('--runtime <runtime>', 'run nodes as: process or docker (default: process)'),
     ),
   )
     .addHelpText(
       'after',
       `
-The command finds the cluster by ETCD_ENDPOINTS, ETCDCTL_ENDPOINTS, ETCDCTL_API, CORRAL_URL (one member),
-CORRAL_NAME, and CORRAL_API_URL for faults by HTTP. The exit code is the command's, or 11 where it ends
-before its faults come. Tests that look elsewhere need --port or --env; an etcd that they start from PATH is
-Corral's, or with --store etcd the real one.
+Corral starts a cluster, runs the command, and then removes the cluster.
+
+Environment of the command:
+  ETCD_ENDPOINTS, ETCDCTL_ENDPOINTS  client URLs of all members
+  ETCDCTL_API                        3
+  CORRAL_URL                         client URL of one member
+  CORRAL_NAME                        name of the cluster
+  CORRAL_API_URL                     HTTP API for injecting faults
+
+If your tests use another address or variable, add --port or --env. If they
+start etcd from PATH, they get Corral's etcd, or real etcd with --store etcd.
+
+Examples:
   corral run -- go test ./...
   corral run --port 2379 -- npm test
   corral run --env 'ETCD_ADDRESS={host}:{port}' -- pytest
   corral run --fault 'kill leader @2s' -- pytest
   corral run --fault 'pause leader --for 5s' --repeat 20 -- npm test
-  corral run --kubernetes -- go test ./controllers/...`,
+  corral run --kubernetes -- go test ./controllers/...
+
+Exits with the command's exit code, or with 11 if the command finishes before
+any fault is injected.`,
     )
     .action(async (words: readonly string[], flags: RunFlags) =>
       exit(

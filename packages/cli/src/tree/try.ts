@@ -20,83 +20,104 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
         program
           .command('try')
           .description(
-            'inject faults under your tests, to find those that your application does not survive',
+            'rerun your tests with injected faults to find error-handling bugs',
           )
           .argument('<command...>', 'the test command; all remaining arguments are passed to it')
           .option(
             '--time <duration>',
-            'time limit of the search; compiling does not count (default: 5m; none with --only)',
+            'time limit for the whole search, not counting compilation (default: 5m; none with --only)',
           )
           .option(
-            '--limit <duration>',
-            'timeout for each run; slower runs count as hung (default: 20 s more than without a fault; none with --only)',
+            '--run-timeout <duration>',
+            'timeout for each run; slower runs are killed and reported as hung (default: 20 s more than the baseline run; none with --only)',
           )
+          .option('--limit <duration>', 'alias for --run-timeout')
           .option(
             '--strict',
-            'every failed run is a finding, also when the injected error was passed up',
+            'report every failed run as a finding, even if the test only received the injected error',
           )
-          .option('--test <id>', 'search this test alone, as a finding names it')
+          .option('--test <id>', 'run only this test; use the ID printed in a finding')
           .option(
             '--only <fault>',
-            'inject this fault alone, as a finding names it; any failure is a finding',
+            'inject only this fault, written as REQUEST#COUNT=FAULT as in a finding; any test failure is a finding; repeatable',
             collect,
             [],
           )
           .option(
             '--list <command>',
-            'for another test runner: a shell command that prints one test a line; {test} in the test command stands for it',
+            'for unsupported test runners: a shell command that prints one test name per line; each name replaces {test} in the test command',
           )
           .option(
             '--shard <index/count>',
-            'do one part of the search, such as 2/8, on each of several machines',
+            'run one part of the search, such as 2/8, to split it across machines',
           )
           .option(
-            '--kill <word>',
-            'also kill processes with that word in their command line at a write; your test restarts them',
+            '--kill <text>',
+            'also kill processes whose command line contains this text when they write; your test must restart them',
           )
           .option(
             '--jobs <number>',
-            'clusters side by side, if the tests pass that way (default: half the processors)',
+            'number of clusters to run in parallel, if the tests allow it (default: half the CPUs)',
           )
           .option(
             '--accept',
-            'write findings and runs to review to corral-try.json: later searches pass with them',
+            'record findings and runs to review in corral-try.json, so that they do not fail later searches',
           )
-          .option('--junit <file>', 'also write the result as JUnit XML')
-          .option('--page <file>', 'also write the findings, with requests and output, as HTML')
+          .option('--junit <file>', 'also write a JUnit XML report')
+          .option('--html <file>', 'also write an HTML report with requests and test output')
+          .option('--page <file>', 'alias for --html')
           .option(...portOption)
           .option(...envOption)
           .option(...kubernetesOption)
           .option(...controllersOption)
           .option(
-            '--operator <word>',
-            "with --kubernetes: a part of the operator's program, user or user agent (default: who watches)",
+            '--operator <text>',
+            "with --kubernetes: select the operator by part of its program name, user or user agent (default: the clients that use watches)",
           )
-          .option('--tls', 'https addresses, with their CA in ETCDCTL_CACERT')
-          .option('--central <number>', 'central nodes (default: 3; 1 with --kubernetes)')
-          .option('--store <store>', 'corral or etcd')
-          .option('--failover <way>', 'etcd or quick, as in corral up')
-          .option('--runtime <runtime>', 'process or docker (default: process)'),
+          .option('--tls', 'serve https endpoints; the CA certificate is in $ETCDCTL_CACERT')
+          .option('--central <number>', 'number of etcd members (default: 3; 1 with --kubernetes)')
+          .option('--store <store>', "corral (Corral's etcd, the default) or etcd (real etcd)")
+          .option('--failover <mode>', 'failover mode: etcd or quick, as for corral up')
+          .option('--runtime <runtime>', 'run nodes as: process or docker (default: process)'),
       ),
     ),
   )
     .addHelpText(
       'after',
       `
-Each test runs without a fault, and then once for each: a response is lost, a request is refused or overtaken, a
-lease expires, a watch ends, the leader dies, all members are down, or your process is killed (--kill).
-go test, Ginkgo, pytest, unittest, node --test, vitest, jest, mocha, cargo test and Maven run one test at a time,
-also behind npm test; other commands run whole, unless --list names their tests.
-Tests find the cluster by ETCD_ENDPOINTS, at localhost:2379 if that port is free, by --port or --env, or by
-starting etcd from PATH. Requests that only prepare or check a test may go to CORRAL_DIRECT_ENDPOINTS.
+Corral starts a temporary etcd cluster and runs each test without a fault (the
+baseline run), then once per fault: a lost response, a refused or reordered
+request, an expired lease, a closed watch, a killed leader, an outage of all
+members or, with --kill, a crash of your process. A fault that exposes a bug is
+reported as a finding, with a command that reproduces it.
+
+Test runners:
+  go test, Ginkgo, pytest, unittest, node --test, vitest, jest, mocha, cargo
+  test and Maven run one test at a time, also when started by npm test. Any
+  other command runs as a whole, unless you list its tests with --list.
+
+Connecting:
+  Tests can read ETCD_ENDPOINTS, connect to localhost:2379 (if that port is
+  free), or start etcd from PATH. For anything else, use --port or --env.
+  Requests to CORRAL_DIRECT_ENDPOINTS get no faults: use it for test setup and
+  assertions.
+
+Kubernetes:
+  With --kubernetes, Corral injects faults into an operator's requests to the
+  API server, and compares the resulting objects with those of baseline runs.
+  The tests must start the operator, using envtest or the server in KUBECONFIG.
+
+Examples:
   corral try -- go test ./...
   corral try --port 4001 -- npm test
   corral try --env 'ETCD_ADDRESS={host}:{port}' -- pytest
-With --kubernetes, an operator's requests to its API server fail, and the objects are compared with those of runs
-without a fault. The tests have to start the operator, against envtest or the server in KUBECONFIG.
   corral try --kubernetes -- go test ./controllers/...
-Exit codes: 0 every fault was survived, or its error passed up to the test; 6 there are runs to review, or too
-little was tried; 9 a finding that corral-try.json does not have; 1 the tests do not pass, or reach no cluster.`,
+
+Exit codes:
+  0  every fault was survived, or its error was propagated to the test
+  1  the tests fail without faults, or never connect to the cluster
+  6  some runs need review, or too few faults produced a result
+  9  there is a finding that is not accepted in corral-try.json`,
     )
     .action(async (words: readonly string[], flags: TryFlags) =>
       exit(await (await import('../commands/try/try.js')).runTry(words, flags, context)),

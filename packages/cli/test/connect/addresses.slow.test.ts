@@ -22,9 +22,9 @@ const otherHost = hasIpv6 ? '[::1]' : '127.0.0.1';
 describe('before a cluster boots', () => {
   it.each([
     [['run', '--port', '0'], '--port 0: expected a number from 1 to 65535'],
-    [['try', '--port', '2379', '--jobs', '2'], 'only one cluster can have the port'],
-    [['run', '--port', '2379', '--kubernetes'], '--port is for clients of etcd'],
-    [['try', '--env', 'A={url}', '--kubernetes'], '--env is for clients of etcd'],
+    [['try', '--port', '2379', '--jobs', '2'], 'only one cluster can listen on the port'],
+    [['run', '--port', '2379', '--kubernetes'], '--port only applies to etcd clients'],
+    [['try', '--env', 'A={url}', '--kubernetes'], '--env only applies to etcd clients'],
     [['run', '--env', 'ETCD'], 'expected NAME=TEMPLATE'],
     [['run', '--env', 'MY-ETCD={url}'], 'only letters, digits and _'],
     [['try', '--env', 'A={hostname}'], '{hostname} is not a placeholder'],
@@ -161,7 +161,7 @@ describe('run --fault', () => {
     });
 
     expect(stderr).toMatch(
-      /in the first 5 s\.\n[^]*--port[^]*--env[^]*Embedded etcd and containers/,
+      /in the first 5 s\.\n[^]*--port[^]*--env[^]*an embedded etcd or a container/,
     );
     expect(stderr).toContain('corral: no request reached the cluster.\n');
   });
@@ -172,7 +172,7 @@ describe('run --fault', () => {
   ])('does not warn when tests use %s', async (_, script) => {
     const { stderr } = await corral(...run, 'sh', '-c', `${script} && exit 3`);
 
-    expect(stderr).toContain('ended with 3');
+    expect(stderr).toContain('exited with 3');
     expect(stderr).not.toContain('no request reached');
   });
 });

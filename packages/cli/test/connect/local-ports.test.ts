@@ -27,3 +27,14 @@ it('the end of an outage does not take back a port that was yielded; the next ru
 it('refuses a host without a port, at which the tests might find another etcd', async () => {
   await expect(chooseAddresses({ env: ['ETCD_HOST={host}'] })).rejects.toThrow('--port 2379');
 });
+
+it('does not recommend corral up for a port that is in use', async () => {
+  const port = await freePort();
+  const other = await Listener.open(localhostAt(port));
+  onTestFinished(() => other.close());
+
+  await expect(LocalPorts.take([port])).rejects.toMatchObject({
+    code: 'E_PORT_TAKEN',
+    remedies: [expect.any(String), 'use another port with --port'],
+  });
+});

@@ -113,6 +113,6 @@ it("run --fault: the server runs, is gone afterwards, and is not Corral's cluste
   const options = ['--central', '1', '--fault', 'pause n1 @0s'];
   const { code, stderr } = await asProcess(['run', ...options, '--', ...command], { home });
 
-  expect([code, stderr]).toEqual([3, expect.stringContaining('started an etcd of their own')]);
+  expect([code, stderr]).toEqual([3, expect.stringContaining('started their own etcd')]);
   expect(leftOver()).toEqual([]);
 });

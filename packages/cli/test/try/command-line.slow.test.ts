@@ -8,7 +8,8 @@ const home = newHome(afterAll);
 const environment = { PATH: process.env['PATH'] ?? '' };
 
 it.each([
-  ['--page', 'folder', 'that is no file'],
+  ['--html', 'folder', 'not a regular file'],
+  ['--page', 'folder', 'not a regular file'],
   ['--junit', 'file/junit.xml', 'ENOTDIR|EEXIST'],
 ])('refuses %s %s before it boots anything', async (option, path, why) => {
   mkdirSync(join(home, 'folder'), { recursive: true });
@@ -30,7 +31,7 @@ it('has survived nothing where it had no time to try', async () => {
     environment,
   });
 
-  expect(stdout).toMatch(/^No fault was tried: the time was over before the first run/);
+  expect(stdout).toMatch(/^No fault was tried: time ran out before the first run/);
   expect(code).toBe(6);
 });
 
@@ -42,7 +43,7 @@ it('has survived nothing where the program no longer sends the request that is t
     environment,
   });
 
-  expect(stdout).toMatch(/^Your application did not send the request, so nothing was tried\n/);
+  expect(stdout).toMatch(/^Your application did not send the request, so no fault was injected\n/);
   expect(code).toBe(6);
 });
 
@@ -89,7 +90,7 @@ it('gives each run a cluster as after a boot, also when the tests turn on passwo
     environment,
   });
 
-  expect(stdout).toMatch(/^1 finding, from 1 of 1 fault\n/);
-  expect(stdout).toContain('Failed 3 of 3 times with this fault, 0 of 4 without it.');
+  expect(stdout).toMatch(/^1 finding, caused by 1 of 1 fault\n/);
+  expect(stdout).toContain('Failed in 3 of 3 runs with this fault, and in 0 of 4 without it.');
   expect(code).toBe(9);
 });

@@ -91,8 +91,8 @@ it.runIf(canIsolate)(
       options,
     );
 
-    expect(stderr).toContain('now also at localhost:2379');
-    expect(stdout).toMatch(/^No finding in .* passed up to the tests\n.*--strict/s);
+    expect(stderr).toContain('now also listens on localhost:2379');
+    expect(stdout).toMatch(/^No findings with .* propagated to the tests\n.*--strict/s);
     expect(status).toBe(0);
   },
   300_000,

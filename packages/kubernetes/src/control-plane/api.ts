@@ -118,7 +118,7 @@ export class KubernetesApi {
     });
     if (answer.statusCode !== 200) {
       answer.resume();
-      throw new Refusal(answer.statusCode ?? 0, `the watch of ${path} is refused`);
+      throw new Refusal(answer.statusCode ?? 0, `the API server rejected the watch on ${path}`);
     }
     const lines = new LineSplitter();
     for await (const part of answer) {

@@ -27,7 +27,7 @@ export function findPrograms(
     const found = find(name, environment);
     if (found !== undefined) return found;
     const assets = environment['KUBEBUILDER_ASSETS'] ?? '';
-    const message = `there is no ${name} in KUBEBUILDER_ASSETS${assets === '' ? '' : ` (${assets})`} or on PATH`;
+    const message = `${name} was not found in KUBEBUILDER_ASSETS${assets === '' ? '' : ` (${assets})`} or on PATH`;
     // setup-envtest has no controllers.
     const remedies = hasControllers ? ([ofConda] as const) : ([ofEnvtest, ofConda] as const);
     throw new ClusterError('E_PROGRAM_MISSING', message, { remedies });
@@ -50,7 +50,7 @@ function find(name: string, environment: Environment): string | undefined {
       ? (findTool(name, {}, [assets]) ?? findTool(name, environment, [usualAssets]))
       : findTool(basename(named), {}, [dirname(named)]);
   if (found !== undefined || named === '') return found && resolve(found);
-  throw new ClusterError('E_PROGRAM_MISSING', `${variable} names ${named}, which is no program`, {
+  throw new ClusterError('E_PROGRAM_MISSING', `${variable} is set to ${named}, which is not an executable file`, {
     remedies: [`set ${variable} to the path of ${name}, or unset it`],
   });
 }

@@ -30,7 +30,7 @@ function start(command: readonly string[]): void {
 }
 
 const corral = connect(Number(port), '127.0.0.1');
-corral.on('error', () => fail('the corral that ran these tests has ended'));
+corral.on('error', () => fail('the corral process that started these tests has exited'));
 // The guard of the program sees our end.
 corral.on('close', () => process.exit(1));
 const variables = Object.entries(process.env).filter(([name]) => name.startsWith('KUBE_'));

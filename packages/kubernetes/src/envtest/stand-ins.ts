@@ -101,7 +101,7 @@ export class StandIns {
       .then(([line]) => {
         const question = JSON.parse(line as string) as Question;
         if (question.secret !== this.#secret)
-          throw new Error('it belongs to another run of corral');
+          throw new Error('it belongs to another corral process');
         return this.#options.answer(question, gone.signal);
       })
       .catch((error: unknown) => ({ problem: errorMessage(error) }));

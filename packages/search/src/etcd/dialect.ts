@@ -6,16 +6,16 @@ import type { Attempt } from '../runs/attempt.js';
 import type { Dialect, FailureWords } from '../runs/dialect.js';
 import { explainLateStart, momentsOf } from './late-start.js';
 
-const keepRetrying = 'Retry with a backoff, until a deadline of your own.';
+const keepRetrying = 'Retry with backoff until your own deadline expires.';
 const inOneWrite =
-  'Write in one transaction what belongs together, and attach a lease to what a dead process must not hold.';
+  'Put related writes in one transaction, and attach a lease to keys that must not outlive the process.';
 
 const failureWords: Readonly<Record<FailureKind<'etcd'>, FailureWords>> = {
   'answer-lost': {
     short: 'response lost',
-    story: 'The response to this request was lost, after etcd had applied it:',
+    story: 'The response to this request was lost after etcd had applied the request:',
     advice:
-      'Make the write idempotent: store an ID of your own with it, and check for that ID after an error or a failed condition. Some clients retry by themselves.',
+      'Make the write idempotent: store a request ID with it, and check for that ID after an error or a failed condition. Note that some clients retry automatically.',
     arrows: { back: 'broken' },
   },
   refused: {
@@ -29,41 +29,41 @@ const failureWords: Readonly<Record<FailureKind<'etcd'>, FailureWords>> = {
     short: 'lease expired',
     story: "The application's leases expired just before this request:",
     advice:
-      'Make each write conditional on your own key, and start over with a new lease when that key is gone.',
+      'Make each write conditional on the key that holds your lease, and start over with a new lease if that key is gone.',
   },
   'watch-ended': {
-    short: 'watch ended',
-    story: 'The watch ended before this event:',
-    advice: 'Resume the watch from the revision after the last event.',
+    short: 'watch closed',
+    story: 'The watch was closed before this event was delivered:',
+    advice: 'Resume the watch from the revision after the last event that you received.',
     arrows: { back: 'broken' },
   },
   'renewal-lost': {
     short: 'renewal lost',
-    story: 'The stream of this lease renewal ended:',
-    advice: 'Open a new stream and renew again, or ask for a new lease.',
+    story: 'The keep-alive stream was closed during this lease renewal:',
+    advice: 'Open a new keep-alive stream and renew again, or request a new lease.',
     arrows: { back: 'broken' },
   },
   'watch-compacted': {
     short: 'watch compacted',
-    story: 'The watch ended before this event, and etcd was compacted past it:',
-    advice: 'Read everything again, and watch from that revision.',
+    story: 'The watch was closed before this event was delivered, and the event was compacted away:',
+    advice: 'Read the current state again, and watch from the revision of that read.',
     arrows: { back: 'broken' },
   },
   'leader-killed': {
     short: 'leader killed',
     story: 'The leader was killed when this request arrived, and stayed down:',
-    advice: 'Give the client the addresses of all members, and retry.',
+    advice: 'Configure the client with the endpoints of all members, and retry.',
     arrows: { cross: 'store' },
   },
   'no-leader': {
     short: 'no leader',
-    story: 'The cluster had no leader for 2 s from this request on:',
+    story: 'The cluster had no leader for 2 s, starting with this request:',
     advice: keepRetrying,
     advisesRetry: true,
   },
   unavailable: {
     short: 'unavailable',
-    story: 'All members were unavailable for 2 s from this request on:',
+    story: 'All members were unavailable for 2 s, starting with this request:',
     advice: keepRetrying,
     advisesRetry: true,
     arrows: { go: 'broken', cross: 'store' },
@@ -71,32 +71,32 @@ const failureWords: Readonly<Record<FailureKind<'etcd'>, FailureWords>> = {
   overtaken: {
     short: 'overtaken',
     story: 'While this request was in flight, another client used the same key:',
-    advice: 'Write in a transaction, on the condition that the key is as you read it.',
+    advice: 'Write in a transaction that checks that the key has not changed since you read it.',
     arrows: { go: 'held' },
   },
   'killed-before': {
-    short: 'process killed before',
+    short: 'process killed before the request arrived',
     story: 'The process that sent this request was killed before etcd received it:',
     advice: inOneWrite,
     arrows: { go: 'broken', cross: 'client' },
   },
   'killed-after': {
-    short: 'process killed after',
+    short: 'process killed afterwards',
     story: 'The process that sent this request was killed after etcd had applied it:',
     advice: inOneWrite,
     arrows: { back: 'broken', cross: 'client' },
   },
   'late-start': {
     short: 'late start',
-    story: 'etcd came up 2 s after the first attempt to connect.',
+    story: 'etcd started 2 s after the first connection attempt.',
     advice: keepRetrying,
   },
 };
 
 export const etcdDialect: Dialect = {
-  server: 'Store',
+  server: 'etcd',
   ofTest:
-    'If the test itself sent this request, point it at CORRAL_DIRECT_ENDPOINTS, which has no faults.',
+    'If this request comes from the test code, send it to CORRAL_DIRECT_ENDPOINTS, where no faults are injected.',
   hasTestLibrary: true,
   wordsOf(kind, hit) {
     const words = (failureWords as Partial<Record<FailureKind, FailureWords>>)[kind];
@@ -121,7 +121,7 @@ function fitted(kind: FailureKind, { sort, name }: Seen): Partial<FailureWords> 
     return { story, advice: 'Retry the read.', advisesRetry: true };
   }
   if (name === 'LeaseGrant') {
-    return { advice: 'Ask for another lease: the first one expires unused.', advisesRetry: true };
+    return { advice: 'Request another lease. The first one will expire unused.', advisesRetry: true };
   }
   return /^(Delete|DELETE|LeaseRevoke) /.test(name)
     ? { advice: 'Retry, and treat "not found" as success: the first attempt may have removed it.' }
@@ -137,10 +137,10 @@ function explain(shown: Attempt): readonly string[] {
   if (hit === undefined || last === undefined) return [];
   const second = retryOf(hit, shown);
   if (hit.failure === 'answer-lost' && second?.answer === conditionUnmet) {
-    return ['The retry met what the first attempt had done, and took that for a conflict.'];
+    return ['The condition of the retry failed because the first attempt had already been applied.'];
   }
   if (hit.failure === 'leader-killed' && last === hit) {
-    return ['After that, the application reached no other member.'];
+    return ['After that, the application sent no request to another member.'];
   }
   if (hits.length > 1 && last === hits.at(-1)) {
     const seconds = ((last.at - hit.at) / 1000).toFixed(1);

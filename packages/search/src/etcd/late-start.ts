@@ -9,21 +9,21 @@ export function momentsOf({ lengthMs, isHung, outage }: Attempt): readonly [Mome
   const refused = { at: from, text: 'etcd refuses connections' };
   const at = from + outageMs;
   if (lengthMs >= at) return [refused, { at, text: 'etcd accepts connections' }];
-  const how = isHung ? 'was stopped' : 'had ended';
-  return [refused, { at: lengthMs, text: `the test ${how}, before etcd was there` }];
+  const how = isHung ? 'was killed' : 'finished';
+  return [refused, { at: lengthMs, text: `the test ${how} before etcd had started` }];
 }
 
 export function explainLateStart({ lengthMs, outage, seen: [first] }: Attempt): readonly string[] {
   const { from = 0 } = outage ?? {};
   if (first !== undefined) {
     const after = seconds(first.at - from);
-    return [`The first request arrived after ${after}, and the test failed all the same.`];
+    return [`The first request arrived after ${after}, but the test still failed.`];
   }
   return [
     lengthMs < from + outageMs
       ? `The application gave up after ${seconds(lengthMs - from)}.`
-      : `etcd was there after ${seconds(outageMs)}, but the application sent it no request.`,
-    'Some clients back off for long after a failed connection; a new client connects at once.',
+      : `etcd was available after ${seconds(outageMs)}, but the application never sent a request.`,
+    'Some clients back off for a long time after a failed connection attempt. A new client connects immediately.',
   ];
 }
 

@@ -6,10 +6,10 @@ import type { Protocol } from '../runs/protocol.js';
 import { signsOf } from './signs.js';
 
 const unreachable: NonNullable<Protocol['unreachable']> = {
-  said: 'The tests have to take their address from ETCD_ENDPOINTS, connect to a port that Corral serves, or start etcd from PATH. An embedded etcd, and containers that the tests start, are out of reach.',
+  said: 'The tests must read ETCD_ENDPOINTS, connect to a port that Corral listens on, or start etcd from PATH. Corral cannot inject faults into an embedded etcd or a container that the tests start.',
   remedies: [
-    '--port PORT  # before the --, if the tests connect to a fixed port of localhost',
-    "--env 'NAME={urls}'  # if they read a variable of their own; also {url}, {host} and {port}",
+    '--port PORT  # before the --, if the tests connect to a fixed port on localhost',
+    "--env 'NAME={urls}'  # if they read another environment variable; {url}, {host} and {port} also work",
     '--kubernetes  # if they test a Kubernetes operator',
   ],
 };
@@ -50,7 +50,7 @@ export function etcdProtocol({ canLoseLeader }: { readonly canLoseLeader: boolea
     signsOf,
     unreachable,
     unasked: () =>
-      new ClusterError('E_FAILED', 'the tests connected, and sent no request that can fail', {
+      new ClusterError('E_FAILED', 'the tests connected to the cluster, but sent no request that a fault can be injected into', {
         remedies: ['make the application use ETCD_ENDPOINTS, not CORRAL_DIRECT_ENDPOINTS'],
       }),
   };

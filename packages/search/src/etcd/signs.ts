@@ -60,12 +60,12 @@ function excuseFor(shown: Attempt, nature: Signs['nature']): string | undefined 
     const writes = [hit, hit && retryOf(hit, shown)].filter((one) => one?.wrote?.length);
     // A conditional write that is applied twice has read its own first result, and so is another write.
     return writes.length === 2 && hit?.name.includes(' if ') !== true
-      ? 'the retry applied the same write again, and the test may just be counting events or revisions'
+      ? 'the retry applied the same write twice, which may only matter because the test counts events or revisions'
       : undefined;
   }
   const waitedMs = shown.lengthMs - (shown.baseline?.lengthMs ?? 0);
   return waitedMs < recoveryMs + (nature === 'outage' ? outageMs : 0)
-    ? 'the test may have ended before the application could recover'
+    ? 'the test may have finished before the application could recover'
     : undefined;
 }
 
@@ -77,7 +77,7 @@ function ownWrite(shown: Attempt): Signs['harm'] {
   const retries = shown.seen.filter(({ failure }) => failure !== undefined).slice(1);
   const retry = retries.at(-1) ?? retryOf(hit, shown);
   if (retry?.answer !== conditionUnmet) return undefined;
-  const said = "The application mistook its own write for another's.";
+  const said = "The application mistook its own write for that of another client.";
   return { evidence: 'own-write', said };
 }
 
@@ -86,7 +86,7 @@ function lostLease(shown: Attempt): Signs['harm'] {
   if (shown.failure?.kind !== 'lease-expired') return undefined;
   const late = seen.find(({ isAfterLeaseLoss }) => isAfterLeaseLoss === true);
   if (late !== undefined) {
-    const said = `The application went on writing after it had lost its lease: ${late.text}`;
+    const said = `The application kept writing after it had lost its lease: ${late.text}`;
     return { evidence: 'lost-lease', said };
   }
   const isRefused = ({ sort, name, answer = '' }: EtcdSeen): boolean =>
@@ -96,6 +96,6 @@ function lostLease(shown: Attempt): Signs['harm'] {
   const refused = isUsual ? undefined : seen.find(isRefused);
   if (refused === undefined || linesOf(shown).some((line) => leaseError.test(line)))
     return undefined;
-  const said = `etcd refused a write because its lease was gone, and the application did not report that: ${refused.text}`;
+  const said = `etcd rejected a write because its lease had expired, and the application did not report the error: ${refused.text}`;
   return { evidence: 'lost-lease', said };
 }

@@ -1,6 +1,6 @@
 // corral-try.json: findings and runs to review that are known, and fail no further search.
-import { readFileSync, writeFileSync } from 'node:fs';
-import { ClusterError, decodeText, errorMessage, shellWord, systemErrorCode } from '@corral/kit';
+import { writeFileSync } from 'node:fs';
+import { ClusterError, decodeText, errorMessage, readLimitedSync, shellWord, systemErrorCode } from '@corral/kit';
 import { entryOf, faultIn, faultOf } from './accepted-entries.js';
 import type { AcceptedFault } from './accepted-entries.js';
 import { outcomesOf } from './findings.js';
@@ -13,13 +13,15 @@ type AcceptedFile = {
   readonly faults?: readonly AcceptedFault[];
 };
 
+const fileBytesMax = 16 * 1024 * 1024;
+
 /** None where there is no such file. Throws ClusterError E_CONFIG. */
 export function readAccepted(path: string): ReadonlySet<string> {
   try {
-    return new Set(entriesIn(JSON.parse(decodeText(readFileSync(path)))));
+    return new Set(entriesIn(JSON.parse(decodeText(readLimitedSync(path, fileBytesMax)))));
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return new Set();
-    throw new ClusterError('E_CONFIG', `${path} has no accepted findings: ${errorMessage(error)}`, {
+    throw new ClusterError('E_CONFIG', `cannot read the accepted findings in ${path}: ${errorMessage(error)}`, {
       remedies: [
         'correct the file, or restore it from version control',
         `run corral try --accept after you have removed ${shellWord(path)}`,
@@ -33,7 +35,7 @@ function entriesIn(json: unknown): readonly string[] {
   if (typeof version === 'number' && version > 2) {
     throw new Error(`it has version ${version}, which needs a newer Corral`);
   }
-  if (version !== 1 && version !== 2) throw new Error('it has no "version" of 1 or 2');
+  if (version !== 1 && version !== 2) throw new Error('"version" must be 1 or 2');
   const isText = (one: unknown): boolean => typeof one === 'string';
   if (!isListOf(version === 2 ? (accepted ?? []) : accepted, isText)) {
     throw new Error('"accepted" is not a list of strings');

@@ -36,6 +36,10 @@ export type Coverage = {
   /** The time was over before their baseline run had ended. */
   readonly unrun: readonly (string | undefined)[];
   readonly setAside: readonly Aside[];
+  /** Faults that had a run, whatever its outcome: the count in the progress lines. */
+  readonly tried?: number;
+  /** The user stopped the search, so more time would not have helped. */
+  readonly isInterrupted?: boolean;
   readonly spentMs: number;
   /** What a complete search would take. Faults at similar requests count once all others have been tried. */
   readonly completeMs: number;
@@ -121,5 +125,5 @@ export function outcomesOf({ outcome, alike }: Finding): readonly Outcome[] {
 
 const unconfirmed = rankingBy(
   'unconfirmed',
-  'it looks like a bug, but too few runs show that the fault is the cause',
+  'this looks like a bug, but there were too few runs to confirm that the fault is the cause',
 );

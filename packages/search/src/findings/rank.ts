@@ -82,7 +82,7 @@ export function rankerOf(protocol: Protocol, all: readonly Outcome[]): Ranker {
       outcome.isShared !== true && outcome.shown.result?.failure?.phase === undefined;
     const promise =
       isInBody && passingUp.size <= givingUpMost && survived / (others.length + 1) >= survivedLeast
-        ? `it survives ${survived} of ${others.length} other faults${isByWrites ? ' at writes' : ''}`
+        ? `it survives ${survived} of ${others.length} other faults${isByWrites ? ' injected into writes' : ''}`
         : undefined;
     return rankOf(outcome.shown, reading, promise);
   };
@@ -110,7 +110,7 @@ function rankOf(shown: Attempt, reading: Reading, promise: string | undefined): 
   if (harm?.evidence === 'own-write') {
     return rankingBy(
       'unexplained',
-      'a retry met its own first attempt, but the failure sounds like the injected error',
+      'a retry conflicted with its own first attempt, but the failure message looks like the injected error',
     );
   }
   const isSingle = nature === 'error' && shown.failure?.times === undefined;
@@ -123,27 +123,27 @@ function rankOf(shown: Attempt, reading: Reading, promise: string | undefined): 
   const isUnread = shown.result?.failure?.file === undefined;
   const hasEndedWithIt = isLogged && isUnread && (isUnretried || (isHung && !isRetried));
   if (hasEndedWithIt && promise === undefined) return passedUp;
-  if (isHung) return rankingBy('hung', 'The application hung, and reported no error to the test.');
+  if (isHung) return rankingBy('hung', 'The application hung without reporting an error to the test.');
   if (hasCrashedOutsideTest(linesOf(shown)) || (kind === 'crash' && !isUnretried)) {
-    return rankingBy('crashed', 'The application crashed, and not with the injected error.');
+    return rankingBy('crashed', 'The application crashed with an error other than the injected one.');
   }
   if (kind === 'timeout') {
-    return rankingBy('timed-out', 'the test timed out, and may just not wait long enough');
+    return rankingBy('timed-out', 'the test timed out; its timeout may simply be too short');
   }
   if (nature === 'order') {
-    return rankingBy('wrong-result', 'No request failed, and yet the result was wrong.');
+    return rankingBy('wrong-result', 'The result was wrong, although no request failed.');
   }
   if (promise !== undefined && reading.excuse === undefined) {
-    const said = `The test failed, and not with the injected error. Otherwise ${promise}.`;
+    const said = `The test failed with an error other than the injected one. The application is expected to recover, because ${promise}.`;
     return rankingBy('wrong-result', said);
   }
   return rankingBy(
     'unexplained',
-    reading.excuse ?? 'the test failed, and not with the injected error',
+    reading.excuse ?? 'the test failed with an error other than the injected one',
   );
 }
 
-const passedUp = rankingBy('injected-error', 'the test saw the injected error');
+const passedUp = rankingBy('injected-error', 'the injected error was propagated to the test');
 
 /** A search ranks its failed runs again after each run. */
 const readings = new WeakMap<Attempt, Reading | undefined>();

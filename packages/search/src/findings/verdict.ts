@@ -14,16 +14,21 @@ export function verdictOf(found: Findings): Verdict {
 
 /** The verdict, and the same in a sentence. */
 export function judge(found: Findings): { readonly verdict: Verdict; readonly said: string } {
-  const { findings, toReview, survived, passedUp } = found;
+  const { findings, passedUp } = found;
   const fresh = findings.filter(isFresh);
-  const clear = survived.length + passedUp.length + faultsIn(findings) + faultsIn(toReview);
+  const clear = clearIn(found);
   if (fresh.length > 0) {
     const faults = `${faultsIn(fresh)} of ${counted(clear, 'fault')}`;
-    return { verdict: 'broken', said: `${counted(fresh.length, 'finding')}, from ${faults}` };
+    return { verdict: 'broken', said: `${counted(fresh.length, 'finding')}, caused by ${faults}` };
   }
   const doubt = doubtIn(found, clear);
   if (doubt !== undefined) return { verdict: 'untested', said: doubt };
   return { verdict: passedUp.length > 0 ? 'passed-up' : 'survived', said: calmIn(found, clear) };
+}
+
+/** How many faults produced a result. */
+export function clearIn({ findings, toReview, survived, passedUp }: Findings): number {
+  return survived.length + passedUp.length + faultsIn(findings) + faultsIn(toReview);
 }
 
 export function isFresh({ isAccepted }: Finding): boolean {
@@ -34,54 +39,56 @@ export function isFresh({ isAccepted }: Finding): boolean {
 function doubtIn(found: Findings, clear: number): string | undefined {
   const { findings, toReview, missed, untried, failsAlone, problems, coverage } = found;
   const [problem] = problems;
-  if (problem !== undefined) return `No verdict: the search broke off: ${problem.message}`;
+  if (problem !== undefined) return `No result: the search was aborted: ${problem.message}`;
   const open = faultsIn(toReview.filter(isFresh));
-  if (open > 0) return `No finding, but ${counted(open, 'run')} to review`;
+  if (open > 0) return `No findings, but ${counted(open, 'run')} to review`;
   if (clear === 0) return whyNothing(found);
   if (failsAlone && findings.length === 0) {
-    return 'Your tests are flaky, and no order of requests explains that';
+    return 'Your tests are flaky, and reordering their requests did not reveal the cause';
   }
   // Where nobody could come first, there was nothing to survive.
   const gone = missed.filter(({ failure }) => failure.kind !== 'overtaken');
   const faults = unclearIn(found) + gone.length + untried.length + leftOutIn(found);
   const tests = unknownTestsIn(found);
   if (faults <= clear && tests <= (coverage?.faulted ?? 0)) return undefined;
-  const more = tests === 0 ? '' : `, and nothing is known of ${counted(tests, 'test')}`;
-  return `Too little was tried: no finding in ${clear} of ${clear + faults} faults${more}`;
+  if (faults === 0) return `Not enough coverage: no findings, but ${counted(tests, 'test')} could not be checked`;
+  const more = tests === 0 ? '' : `, and ${counted(tests, 'test')} could not be checked`;
+  return `Not enough coverage: no findings, but only ${clear} of ${clear + faults} faults produced a result${more}`;
 }
 
 function calmIn(found: Findings, clear: number): string {
   const { findings, toReview, survived, passedUp, missed, untried, similar } = found;
   const known = faultsIn([...findings, ...toReview]);
-  if (known > 0) return `No new finding: the tests fail with ${counted(known, 'accepted fault')}`;
+  if (known > 0) return `No new findings: the tests fail with ${counted(known, 'accepted fault')}`;
   const all =
     clear + unclearIn(found) + missed.length + untried.length + similar.length + leftOutIn(found);
   const isWhole = clear === all && unknownTestsIn(found) === 0;
   const were = clear === 1 ? 'was' : 'were';
-  const tried = `the ${counted(clear, 'fault')} that ${were} tried${clear < all ? `, of ${all}` : ''}`;
+  const tried = `the ${counted(clear, 'fault')} that ${were} tried${clear < all ? ` (out of ${all})` : ''}`;
   const which = isWhole ? (all === 1 ? 'the fault' : `all ${all} faults`) : tried;
   if (passedUp.length === 0) return `Your application survived ${which}`;
-  return `No finding in ${which}: ${survived.length} survived, ${passedUp.length} passed up to the tests`;
+  return `No findings with ${which}: ${survived.length} survived, ${passedUp.length} propagated to the tests`;
 }
 
 function whyNothing(found: Findings): string {
   const { missed, coverage } = found;
-  if (unclearIn(found) > 0) return 'No fault gave a clear result';
-  if (leftOutIn(found) > 0) return 'No fault is known to have hit a request of the operator';
+  if (unclearIn(found) > 0) return 'All runs with a fault were inconclusive';
+  if (leftOutIn(found) > 0) return 'Corral could not confirm that any fault hit a request from the operator';
   if (missed.length === 0) {
     const isDone = coverage?.unrun.length === 0 && found.untried.length === 0;
     if (coverage?.isShard === true && isDone)
-      return 'No fault falls to this shard: use fewer shards';
+      return 'This shard has no faults to try: use fewer shards';
     const isCut = coverage !== undefined && coverage.unrun.length === coverage.tests;
-    return `No fault was tried${isCut ? ': the time was over before the first run had ended' : ''}`;
+    const why = coverage?.isInterrupted === true ? 'the search was interrupted' : 'time ran out';
+    return `No fault was tried${isCut ? `: ${why} before the first run finished` : ''}`;
   }
   const problems = missed.map(({ shown }) => shown.seen.find(({ problem }) => problem)?.problem);
   if (!problems.includes(undefined))
-    return `Nothing was tried: ${[...new Set(problems)].join('; ')}`;
+    return `No fault was injected: ${[...new Set(problems)].join('; ')}`;
   if (missed.every(({ shown }) => shown.code !== 0)) {
-    return 'Nothing was tried: the tests failed before the fault';
+    return 'No fault was injected: the tests failed first';
   }
-  return `Your application did not send the request${missed.length === 1 ? '' : 's'}, so nothing was tried`;
+  return `Your application did not send the request${missed.length === 1 ? '' : 's'}, so no fault was injected`;
 }
 
 function unknownTestsIn({ coverage }: Findings): number {

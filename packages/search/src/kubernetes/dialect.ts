@@ -4,14 +4,14 @@ import type { Attempt } from '../runs/attempt.js';
 import type { Dialect, FailureWords } from '../runs/dialect.js';
 
 const reconcileAgain =
-  'Return the error, so that the object is reconciled again, and make reconciling idempotent.';
+  'Return the error so that the object is requeued, and make reconciliation idempotent.';
 const inAnyOrder =
-  'Let each reconciliation look at what is there, and finish what an earlier one began.';
+  'Make each reconciliation read the current state and complete any work that an earlier one left unfinished.';
 
 const failureWords: Readonly<Record<FailureKind<'kubernetes'>, FailureWords>> = {
   'answer-lost': {
     short: 'response lost',
-    story: 'The response to this request was lost, after the API server had applied it:',
+    story: 'The response to this request was lost after the API server had applied the request:',
     advice: reconcileAgain,
     arrows: { back: 'broken' },
   },
@@ -30,47 +30,47 @@ const failureWords: Readonly<Record<FailureKind<'kubernetes'>, FailureWords>> = 
   },
   conflict: {
     short: 'conflict',
-    story: 'Somebody else changed an annotation of the object just before this request:',
+    story: 'Another client changed an annotation of the object just before this request:',
     advice: reconcileAgain,
   },
   overtaken: {
     short: 'overtaken',
-    story: 'While this request was in flight, somebody else wrote the same object:',
+    story: 'While this request was in flight, another client wrote the same object:',
     advice: 'Send the resourceVersion that you read, and start over after a conflict.',
     arrows: { go: 'held' },
   },
   'stale-cache': {
     short: 'stale cache',
-    story: "The operator's cache was stale: events of this kind came 500 ms after this write:",
+    story: "The operator's cache was stale: after this write, watch events for its kind were delayed by 500 ms:",
     advice:
-      'Expect a cache that lacks your own last write. If names follow from the owner, the API server refuses a second object.',
+      'Do not assume that the cache contains your last write. Derive object names from their owner, so that the API server rejects a duplicate.',
   },
   'watch-ended': {
-    short: 'watch ended',
-    story: 'The watch ended before this event:',
+    short: 'watch closed',
+    story: 'The watch was closed before this event was delivered:',
     advice: 'Resume the watch from the last resourceVersion.',
     arrows: { back: 'broken' },
   },
   'watch-expired': {
     short: 'watch expired',
-    story: 'The watch ended before this event, and could not be resumed (410):',
-    advice: 'List again, and act on what is there and what is gone, not on single events.',
+    story: 'The watch was closed before this event was delivered, and could not be resumed (410):',
+    advice: 'List again, and reconcile from the current state, including deleted objects, instead of from individual events.',
     arrows: { back: 'broken' },
   },
   restarted: {
-    short: 'server away',
-    story: 'The API server was away for 2 s from this request on:',
-    advice: 'Retry requests and watches with a backoff.',
+    short: 'API server restarted',
+    story: 'The API server was unavailable for 2 s, starting with this request:',
+    advice: 'Retry requests and watches with backoff.',
     arrows: { go: 'broken', cross: 'store' },
   },
   'killed-before': {
-    short: 'process killed before',
+    short: 'process killed before the request arrived',
     story: 'The process that sent this request was killed before the API server received it:',
     advice: inAnyOrder,
     arrows: { go: 'broken', cross: 'client' },
   },
   'killed-after': {
-    short: 'process killed after',
+    short: 'process killed afterwards',
     story: 'The process that sent this request was killed after the API server had applied it:',
     advice: inAnyOrder,
     arrows: { back: 'broken', cross: 'client' },
@@ -106,10 +106,10 @@ function explain({ seen }: Attempt): readonly string[] {
   if (hit?.sort !== 'write' || hit.failure?.startsWith('killed-') === true) return [];
   const later = seen.slice(at + 1).filter((one) => one.sort === 'write' && one.isSpared !== true);
   if (later.length === 0 && (hit.wrote ?? []).length === 0) {
-    return ['The write was not applied, and the operator wrote nothing more.'];
+    return ['The write was not applied, and the operator sent no further writes.'];
   }
   const isTwice = later.some((one) => one.text === hit.text && one.answer === 'created');
   return hit.answer === 'created' && isTwice
-    ? ['This request created an object, and a later one created another.']
+    ? ['This request created an object, and a later request created a second one.']
     : [];
 }

@@ -21,7 +21,7 @@ import { checkTimeOf, lateMsOf, quietMsOf, seenIn } from './timeline.js';
 const stoppedMs = 5_000;
 /** An error that is still logged after this time is no passing one. */
 const retriesMs = 500;
-const tooEarly = 'the test ended before the operator could react';
+const tooEarly = 'the test finished before the operator could react';
 /** The value of an error in a line of zap, klog, logr or slog. */
 const loggedError = /(?:"error"[:=] ?|\berr(?:or)?=)"((?:[^"\\]|\\.)+)"/;
 
@@ -43,7 +43,7 @@ export function judgeFailed({ faulted, baselines, isStrict }: Runs): Judgement {
   if (crash !== undefined) return { ...judged('crashed', crash), shown: first, differences: [] };
   if (differences?.some(isDuplicate) === true) return judged('duplicate', duplicateSaid);
   if (waited?.code === 0)
-    return judged('short-wait', `${tooEarly}: it passes when it is made to wait`);
+    return judged('short-wait', `${tooEarly}: it passes when Corral delays its final checks`);
 
   const neededMs = patienceFor(first);
   const isPatient = hasWaited(last, neededMs);
@@ -59,18 +59,18 @@ export function judgeFailed({ faulted, baselines, isStrict }: Runs): Judgement {
   if (!isPatient && next === undefined) {
     return judged(
       'short-wait',
-      'the test may have ended before the operator could react, and waiting does not settle that',
+      'the test may have finished before the operator could react, and delaying its final checks was inconclusive',
     );
   }
   const [control] = pausedAmong(baselines, first, patienceMs);
   if (waited !== undefined && control !== undefined && failsBy(control, last)) {
     const place = placeOf(assertionOf(control)) ?? 'its end';
-    const said = `the test may have ended too early, and cannot be made to wait: without the fault it then fails at ${place}`;
+    const said = `the test may have finished too early, but Corral cannot delay its final checks: even without the fault, the delay makes it fail at ${place}`;
     return judged('short-wait', said);
   }
   if (differences?.length === 0) {
     const said =
-      'the objects ended as they do without the fault, so the test checks something else: an event, a mock or a transient state';
+      'the objects ended up in the same state as without the fault, so the test checks something else: an event, a mock or a transient state';
     return judged('unexplained', said, next);
   }
   if (meetsProvokedError(last, baselines)) {
@@ -103,7 +103,7 @@ export function crashIn(run: Attempt, baselines: readonly Attempt[]): string | u
     return end - watchesEndIn(seenIn(one)) >= stoppedMs;
   };
   return hasStopped(run) && !baselines.some(hasStopped)
-    ? 'The operator stopped: it closed all its watches, and opened none again.'
+    ? 'The operator stopped: it closed all its watches and did not reopen them.'
     : undefined;
 }
 

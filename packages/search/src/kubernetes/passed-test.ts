@@ -36,7 +36,7 @@ export function judgePassed({ faulted, baselines }: Runs): Judgement {
   if (failed[0] !== undefined) {
     const harm = {
       evidence: 'unexplained',
-      said: 'the test passed with this fault, and failed when it was repeated',
+      said: 'the test passed with this fault at first, but failed when the run was repeated',
     } as const;
     return { shown: failed[0], differences: [], harm, sightings: failed.length };
   }
@@ -78,19 +78,19 @@ export function judgePassed({ faulted, baselines }: Runs): Judgement {
     if (misses > proof.missesMost)
       return {
         evidence: 'unexplained',
-        said: 'the objects ended differently in only some runs with the fault',
+        said: 'the final state of the objects differed in only some of the runs with the fault',
       };
     if (differences.some(isDuplicate)) return { evidence: 'duplicate', said: duplicateSaid };
     if (differences.every(({ isMinor }) => isMinor)) {
       return {
         evidence: 'minor-change',
-        said: 'the test passed, and the objects differ only in what a record or a repair of the fault may explain',
+        said: 'the test passed, and the objects differ only in ways that recording or repairing the fault could explain',
       };
     }
     if (!isCutShort) return { evidence: 'changed-state', said: notRepaired(best) };
     return {
       evidence: 'short-wait',
-      said: 'the objects ended differently, but the test ended before the operator could react',
+      said: 'the final state of the objects differed, but the test finished before the operator could react',
     };
   };
   return {

@@ -40,5 +40,5 @@ export function pausedAmong(
 }
 
 export function notRepaired(run: Attempt): string {
-  return `The operator did not repair that: no object changed for ${Math.floor(quietMsOf(run) / 1000)} s.`;
+  return `The operator did not recover: no object changed for ${Math.floor(quietMsOf(run) / 1000)} s.`;
 }

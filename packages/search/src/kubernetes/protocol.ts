@@ -68,7 +68,7 @@ export function kubernetesProtocol({
     silenceMs: 30_000,
     adviceOnPort: (port) =>
       port === 8080
-        ? 'Metrics: metricsserver.Options{BindAddress: "0"} frees it in controller-runtime'
+        ? 'in controller-runtime, Metrics: metricsserver.Options{BindAddress: "0"} turns that listener off'
         : undefined,
     shapeOf: (request) => (request as KubernetesSeen).class,
     unasked: (plain) => noOperator(plain.flatMap(seenIn), rolesIn(plain), operator),
@@ -97,14 +97,16 @@ function saidOf(
 ): readonly string[] {
   if (roles.isInTest === true && all.some(({ sender }) => sender === 'operator')) {
     return [
-      "operator: in the test's process; Ginkgo's progress reports tell whose each request is",
+      "the operator runs inside the test process; Corral identifies its requests from Ginkgo's progress reports",
     ];
   }
   const doubt =
-    'test and operator share one client: only a request whose error the operator logs counts as its own';
+    'the test and the operator share one client: a request is attributed to the operator only if the operator logs its error';
+  const clientOf = (caller: string): string =>
+    caller.replace(/^(.*) in the test's process$/s, 'a client inside the test process, $1');
   return [
-    ...roles.operators.map((caller) => `operator: ${caller}`),
-    ...roles.others.map((caller) => `gets no faults: ${caller}`),
+    ...roles.operators.map((caller) => `detected the operator: ${clientOf(caller)}`),
+    ...roles.others.map((caller) => `no faults are injected for: ${clientOf(caller)}`),
     ...(shared.size > 0 ? [doubt] : []),
   ];
 }
@@ -118,14 +120,14 @@ function noOperator(
   if (word !== undefined && operators.length === 0) {
     return new ClusterError(
       'E_USAGE',
-      `--operator ${word}: nobody with that word asked. These did:${asked}`,
+      `--operator ${word}: no client matches this text. These clients sent requests:${asked}`,
     );
   }
-  const message = `the command passed, and no operator was at work: no client watches objects and acts on them. These sent requests:${asked}`;
+  const message = `the command passed, but Corral detected no operator: no client both watches objects and acts on them. These clients sent requests:${asked}`;
   return new ClusterError('E_FAILED', message, {
     remedies: [
-      'start the manager in your tests: one that calls Reconcile by itself gets each error, and nobody tries again',
-      '--operator WORD names an operator that does not watch',
+      'start the manager in your tests: a test that calls Reconcile directly receives every error, and nothing retries',
+      '--operator TEXT  # selects an operator that does not use watches',
     ],
   });
 }

@@ -18,10 +18,10 @@ export function userAgentAdvice(words: readonly string[]): readonly string[] {
   const [, line = inGo] =
     lines.find(([programs]) => programs.test(words.slice(0, 2).join(' '))) ?? [];
   return [
-    "To tell the operator's requests from the test's, give its client a user agent of its own:",
+    "To let Corral distinguish the operator's requests from the test's, set a separate user agent on the operator's client:",
     line,
     ...(words.some((word) => /^--?race$/.test(word))
-      ? ['Or drop -race: then Ginkgo tells Corral who sent each request.']
+      ? ['Or remove -race, so that Corral can identify the sender of each request through Ginkgo.']
       : []),
   ];
 }

@@ -25,8 +25,11 @@ export class Plan {
   #shared: ReadonlySet<Seen> = new Set();
 
   add(subjects: readonly Subject[]): void {
-    this.subjects.push(...subjects);
-    this.#waiting.push(...subjects);
+    // A long list would overflow the stack as arguments.
+    for (const subject of subjects) {
+      this.subjects.push(subject);
+      this.#waiting.push(subject);
+    }
   }
 
   /** For a test whose subtests, or whose parent, take its place. */

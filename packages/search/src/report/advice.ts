@@ -12,7 +12,7 @@ export function adviceOn({ outcome, ranking }: Finding): readonly string[] {
     ...(ranking.said === '' ? [] : [ranking.said]),
     ...dialectOf(shown).explain(shown),
     ...adviceFor(outcome),
-    `${isSilent(outcome) ? 'Seen' : 'Failed'} ${failed} of ${tries} times with this fault, ${plainFailed} of ${plainTries} without it.`,
+    `${isSilent(outcome) ? 'Seen' : 'Failed'} in ${failed} of ${tries} runs with this fault, and in ${plainFailed} of ${plainTries} without it.`,
     ...ofTest(shown),
   ];
 }

@@ -17,7 +17,7 @@ type Language = {
   readonly give: (failure: Failure) => AsTest;
 };
 
-const noneFailed = 'no request of that name came, so none failed';
+const noneFailed = 'no request with that name was sent, so the fault was not injected';
 const vitest: Language = { programs: /^vitest\b/, give: inVitest };
 const languages: readonly Language[] = [
   { programs: /^(go|gotestsum|ginkgo|.+\.test)$/, give: inGo },
@@ -41,7 +41,7 @@ export function asTest(
   const { where, lines } = (give ?? inShell)({ ...failure, name });
   // A search counts from the start of the command, and these lines from their place.
   return {
-    where: count > 1 ? `${where}, before the first such request of your tests` : where,
+    where: count > 1 ? `${where}, before your tests first send this request` : where,
     lines,
   };
 }
@@ -81,7 +81,7 @@ function inJava(failure: Failure): AsTest {
     `var body = HttpRequest.BodyPublishers.ofString(${quoted(orderOf(failure))});`,
     'var order = HttpRequest.newBuilder(URI.create(url)).header("Content-Type", "application/json").POST(body);',
     'var id = client.send(order.build(), HttpResponse.BodyHandlers.ofString()).body().replaceAll("^.\\"id\\":(\\\\d+).*", "$1");',
-    '// here your program works, and your test waits for it',
+    '// run the code under test here, and wait for it to finish',
     'var question = HttpRequest.newBuilder(URI.create(url + "/" + id + "?waitMs=1000")).build();',
     'var answer = client.send(question, HttpResponse.BodyHandlers.ofString()).body();',
     `if (!answer.contains("\\"hit\\":{") && System.getenv("CORRAL_TRY") == null) throw new AssertionError("${noneFailed}");`,
@@ -95,7 +95,7 @@ function inJavaScript(failure: Failure): AsTest {
     "const headers = { 'Content-Type': 'application/json' };",
     `const body = JSON.stringify(${orderOf(failure)});`,
     "const { id } = await (await fetch(url, { method: 'POST', headers, body })).json();",
-    '// here your program works, and your test waits for it',
+    '// run the code under test here, and wait for it to finish',
     'const { hit } = await (await fetch(`${url}/${id}?waitMs=1000`)).json();',
     `if (!hit && !process.env.CORRAL_TRY) throw new Error('${noneFailed}');`,
   ];

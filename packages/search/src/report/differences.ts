@@ -4,7 +4,7 @@ import type { Difference } from '../runs/examiner.js';
 const shownMost = 8;
 const valueMost = 160;
 
-export const differencesSaid = 'Objects without (-) and with (+) the fault, before the clean-up:';
+export const differencesSaid = 'Objects before cleanup, without (-) and with (+) the fault:';
 
 /** The major ones first. */
 export function diffOf(differences: readonly Difference[]): readonly string[] {
@@ -19,7 +19,7 @@ export function diffOf(differences: readonly Difference[]): readonly string[] {
       ]),
   ]);
   const more = differences.length - shown.length;
-  return more > 0 ? [...lines, `and ${more} more, which -o json lists`] : lines;
+  return more > 0 ? [...lines, `and ${more} more (-o json lists all)`] : lines;
 }
 
 /** In one line. */

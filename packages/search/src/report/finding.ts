@@ -4,14 +4,13 @@ import type { Finding } from '../findings/findings.js';
 import type { Attempt } from '../runs/attempt.js';
 import { isSilent } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
-import { idOf } from '../runs/failure-id.js';
 import { adviceOn } from './advice.js';
 import { againWith } from './again.js';
 import type { Origin } from './again.js';
 import { asTest } from './as-test.js';
 import { diffOf, differencesSaid } from './differences.js';
-import { traceOf } from './trace.js';
-import { harmOf, howItEnded, labelOf, ratesOf, wordsOf } from './words.js';
+import { legendOf, traceOf } from './trace.js';
+import { describeFault, harmOf, howItEnded, occurrenceOf, ratesOf, titleOf, wordsOf } from './words.js';
 
 const alikeMax = 5;
 
@@ -21,21 +20,23 @@ export function renderFinding(finding: Finding, origin: Origin): string {
   const name =
     failure.name === ''
       ? ''
-      : `    ${failure.name}   (#${failure.count}${failure.times === 2 ? ', and its retry' : ''})\n`;
+      : `    ${failure.name}   (${occurrenceOf(failure)})\n`;
   return (
-    `✗ ${endOf(shown)}${objectsOf(outcome)}\n  ${wordsOf(outcome).story}\n${name}\n${traceOf(shown)}\n` +
+    `✗ ${endOf(shown)}${objectsOf(outcome)}\n  ${wordsOf(outcome).story}\n${name}\n${traceOf(shown)}${legendOf(shown)
+      .map((line) => `    (${line})\n`)
+      .join('')}\n` +
     adviceOn(finding)
       .map((line) => `  ${line}\n`)
       .join('') +
-    `${othersOf(finding)}  Again:  ${againWith(outcome, origin)}\n${inTest(outcome, origin.command)}`
+    `${othersOf(finding)}  Reproduce:  ${againWith(outcome, origin)}\n${inTest(outcome, origin.command)}`
   );
 }
 
 export function renderToReview({ outcome, alike, ranking }: Finding, origin: Origin): string {
   const more = alike.length === 0 ? '' : `, and ${alike.length} more`;
   return (
-    `  ? ${labelOf(outcome)}${more}\n      ${harmOf(outcome)}\n` +
-    `      ${ranking.said}; ${ratesOf(outcome)}\n      ${againWith(outcome, origin)}\n`
+    `  ? ${titleOf(outcome)}${more}\n      ${harmOf(outcome)}\n` +
+    `      ${ranking.said}; ${ratesOf(outcome)}\n      Reproduce:  ${againWith(outcome, origin)}\n`
   );
 }
 
@@ -61,13 +62,13 @@ function othersOf({ outcome, alike }: Finding): string {
   const ids = alike
     .slice(0, alikeMax)
     .map(
-      (one) => `    ${one.shown.test === outcome.shown.test ? idOf(one.failure) : labelOf(one)}\n`,
+      (one) => `    ${one.shown.test === outcome.shown.test ? describeFault(one.failure) : titleOf(one)}\n`,
     );
   const more = alike.length - ids.length;
   const isOneAssertion = [outcome, ...alike].every(
     (one) => !isSilent(one) && one.shown.test === outcome.shown.test,
   );
-  return `  ${isOneAssertion ? 'The same assertion fails' : 'The objects end the same way'} with:\n${ids.join('')}${more > 0 ? `    and ${more} more\n` : ''}`;
+  return `  ${isOneAssertion ? 'The same assertion fails' : 'The objects end up in the same state'} with:\n${ids.join('')}${more > 0 ? `    and ${more} more\n` : ''}`;
 }
 
 function inTest({ failure, shown }: Outcome, command: readonly string[]): string {

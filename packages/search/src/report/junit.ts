@@ -9,7 +9,7 @@ import { isSuspect } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import { againWith } from './again.js';
 import type { Origin } from './again.js';
-import { briefly, lineOfAside } from './coverage.js';
+import { briefly, lineOfAside, whyUnfinished } from './coverage.js';
 import { diffOf } from './differences.js';
 import {
   harmOf,
@@ -59,7 +59,7 @@ function casesOf(found: Findings, origin: Origin): readonly Case[] {
     all.map((one) => skipped({ name: labelOf(one) }, message));
   const failed = (element: 'failure' | 'error') => (finding: Finding) =>
     outcomesOf(finding).map((one): Case => {
-      if (finding.isAccepted) return skipped(ran(one), 'it was accepted');
+      if (finding.isAccepted) return skipped(ran(one), 'accepted in corral-try.json');
       const what = element === 'error' ? 'To review' : wordsOf(one).story.replace(/[:.]$/, '');
       const message = `${what}: ${harmOf(one)}`;
       return { ...ran(one), element, message, text: evidenceOf(one, finding, origin) };
@@ -71,19 +71,19 @@ function casesOf(found: Findings, origin: Origin): readonly Case[] {
     ...toReview.flatMap(failed('error')),
     ...survived.map(ran),
     ...found.unattributed.map((one) => skipped(ran(one), unattributedSaid)),
-    ...passedUp.map((one) => skipped(ran(one), `passed up: ${briefly(one.shown)}`)),
+    ...passedUp.map((one) => skipped(ran(one), `error propagated to the test: ${briefly(one.shown)}`)),
     ...unclear
       .filter((one) => !isSuspect(one))
-      .map((one) => skipped(ran(one), `no clear result: ${ratesOf(one)}`)),
+      .map((one) => skipped(ran(one), `inconclusive: ${ratesOf(one)}`)),
     ...missed.map((one) => skipped(ran(one), whyMissed(one))),
-    ...unrun(found.untried, 'there was no time for it'),
-    ...unrun(found.similar, 'one like it comes first'),
+    ...unrun(found.untried, `not tried: ${whyUnfinished(coverage)}`),
+    ...unrun(found.similar, 'not tried: a similar request has priority'),
     ...unrun(found.ofTest, ofTestSaid),
     ...(coverage?.setAside ?? []).map((one) =>
       skipped({ name: one.shown.test ?? 'the command' }, lineOfAside(one)),
     ),
     ...(coverage?.unrun ?? []).map((test) =>
-      skipped({ name: test ?? 'the command' }, 'there was no time for it'),
+      skipped({ name: test ?? 'the command' }, `not run: ${whyUnfinished(coverage)}`),
     ),
     ...(isUnsaid ? [{ name: 'enough was tried', element: 'error', message: said } as const] : []),
   ];
@@ -91,7 +91,7 @@ function casesOf(found: Findings, origin: Origin): readonly Case[] {
 
 function evidenceOf(outcome: Outcome, { ranking }: Finding, origin: Origin): string {
   const assertion = assertionOf(outcome.shown);
-  const again = `Again: ${againWith(outcome, origin)}`;
+  const again = `Reproduce: ${againWith(outcome, origin)}`;
   const lines = [
     ranking.said,
     placeOf(assertion) ?? '',

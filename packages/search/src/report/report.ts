@@ -1,21 +1,21 @@
 // The result of `corral try` for people: each finding with the trace that proves it, and an account of the rest.
 import { counted, typingMistakes } from '@corral/kit';
+import { outcomesOf } from '../findings/findings.js';
 import type { Finding, Findings } from '../findings/findings.js';
 import { isFresh, judge } from '../findings/verdict.js';
 import { isSuspect } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import { requestsOf } from '../runs/failure-id.js';
-import { lineOfAside, sentenceOnTests, sentenceOnTime } from './coverage.js';
+import { lineOfAside, sentenceOnCounts, sentenceOnTests, sentenceOnTime, whyUnfinished } from './coverage.js';
 import { renderFinding, renderToReview } from './finding.js';
 import {
-  labelOf,
+  titleOf,
   ofTestSaid,
   passedUpSaid,
   ratesOf,
   senderAdviceOn,
   unattributedSaid,
   whyMissed,
-  wordsOf,
 } from './words.js';
 
 /** More findings than fit on a screen begin with a list. */
@@ -39,7 +39,7 @@ export function renderFindings(
     ...fresh.map((finding) => `\n${renderFinding(finding, origin)}`),
     ...(toReview.length === 0
       ? []
-      : ['\nTo review (--accept marks them as known):\n', ...toReview]),
+      : ['\nTo review (once reviewed, --accept marks them as known):\n', ...toReview]),
     '\n',
     ...accountOf(found),
     ...senderAdviceOn(found, command).map((line, i) => `${i === 0 ? '' : '    '}${line}\n`),
@@ -48,40 +48,43 @@ export function renderFindings(
 
 function accountOf(found: Findings): readonly string[] {
   const { findings, toReview, survived, passedUp, missed, untried, similar, coverage } = found;
-  const accepted = [...findings, ...toReview].filter(({ isAccepted }) => isAccepted).length;
+  const accepted = [...findings, ...toReview].filter(({ isAccepted }) => isAccepted);
   const unclear = found.unclear.filter((one) => !isSuspect(one));
-  const [died, absent] = [true, false].map((is) =>
+  const isRace = ({ failure, shown }: Outcome): boolean =>
+    failure.kind === 'overtaken' && shown.seen.some(({ problem }) => problem !== undefined);
+  const [died = [], absent = []] = [true, false].map((is) =>
     missed.filter(({ shown }) => (shown.code !== 0) === is),
   );
   const isNothing = survived.length + passedUp.length + findings.length + toReview.length === 0;
   const setAside = coverage?.setAside ?? [];
   const skipped = setAside.filter(({ reason }) => reason === 'skipped').length;
-  const sentences = [coverage && sentenceOnTests(coverage), sentenceOnTime(found)];
+  const sentences = [sentenceOnCounts(found), coverage && sentenceOnTests(coverage), sentenceOnTime(found)];
   return [
     ...summary('✓ survived', survived),
     ...(passedUp.length === 0 ? [] : [`↑ ${passedUpSaid(passedUp.length)}\n`]),
-    ...listOf('? no clear result', unclear, (one) => `${labelOf(one)}   ${ratesOf(one)}`),
+    ...listOf('? inconclusive', unclear, (one) => `${titleOf(one)}   ${ratesOf(one)}`),
     ...listOf(
-      '- failed without their fault',
-      died ?? [],
-      (one) => `${labelOf(one)}   ${whyMissed(one)}`,
+      '- not injected, because the test failed first',
+      died,
+      (one) => `${titleOf(one)}   ${whyMissed(one)}`,
     ),
-    ...summary('- not injected, since the request or its rival did not come', absent ?? []),
+    ...summary('- not injected, because the request was not sent or did not suit the fault', absent.filter((one) => !isRace(one))),
+    ...summary('- not injected, because no concurrent request used the same key', absent.filter(isRace)),
     ...(isNothing ? missed.slice(0, 1).flatMap(sentInstead) : []),
     ...listOf(`- ${ofTestSaid}`, requestsOf(found.ofTest), String),
-    ...listOf(`- ${unattributedSaid}`, found.unattributed, labelOf),
-    ...(accepted === 0 ? [] : [`- accepted: ${accepted}\n`]),
+    ...listOf(`- ${unattributedSaid}`, found.unattributed, titleOf),
+    ...listOf('- accepted in corral-try.json', accepted.flatMap(outcomesOf), titleOf),
     ...listOf(
-      '- set aside',
+      '- excluded tests',
       setAside.filter(({ reason }) => reason !== 'skipped'),
       lineOfAside,
     ),
-    ...(skipped === 0 ? [] : [`- skipped by their runner: ${counted(skipped, 'test')}\n`]),
-    ...listOf(`- no time for ${counted(untried.length, 'fault')}`, untried, labelOf),
+    ...(skipped === 0 ? [] : [`- skipped by the test runner: ${counted(skipped, 'test')}\n`]),
+    ...listOf(`- ${counted(untried.length, 'fault')} not tried (${whyUnfinished(coverage)})`, untried, titleOf),
     ...(similar.length === 0
       ? []
       : [
-          `- not tried: ${counted(similar.length, 'fault')} at similar requests${findings.some(isFresh) ? ', which a search without findings goes on to' : ''}\n`,
+          `- ${counted(similar.length, 'fault')} at similar requests not tried${findings.some(isFresh) ? ' (Corral tries these once the findings are fixed or accepted)' : ''}\n`,
         ]),
     ...sentences.flatMap((one) => (one === undefined ? [] : `${one}\n`)),
   ];
@@ -93,7 +96,7 @@ function listOf<T>(what: string, all: readonly T[], lineOf: (one: T) => string):
   return [
     `${what}:\n`,
     ...all.slice(0, listedMost).map((one) => `    ${lineOf(one)}\n`),
-    ...(more > 0 ? [`    and ${more} more, which -o json names\n`] : []),
+    ...(more > 0 ? [`    and ${more} more (-o json lists all)\n`] : []),
   ];
 }
 
@@ -105,23 +108,24 @@ function sentInstead({ failure, shown }: Outcome): readonly string[] {
   const near = sent
     .map((name) => ({ name, mistakes: typingMistakes(name, failure.name) }))
     .toSorted((a, b) => a.mistakes - b.mistakes);
+  const heading =
+    near.length > nearMost
+      ? `The ${nearMost} closest matches among the ${near.length} different requests that were sent`
+      : 'Requests that were sent';
   return near.length === 0
     ? []
-    : ['  It sent:\n', ...near.slice(0, nearMost).map(({ name }) => `    ${name}\n`)];
+    : [`  ${heading}:\n`, ...near.slice(0, nearMost).map(({ name }) => `    ${name}\n`)];
 }
 
 function lineOfFinding({ outcome }: Finding): string {
-  const { name } = outcome.failure;
+  const { name, kind } = outcome.failure;
   const { test } = outcome.shown;
-  return `  ✗ ${test === undefined ? '' : `${test}: `}${wordsOf(outcome).short}${name === '' ? '' : `: ${name}`}\n`;
+  return `  ✗ ${test === undefined ? '' : `${test}: `}${kind}${name === '' ? '' : `: ${name}`}\n`;
 }
 
 function summary(what: string, outcomes: readonly Outcome[]): readonly string[] {
   if (outcomes.length === 0) return [];
   const counts = new Map<string, number>();
-  for (const outcome of outcomes) {
-    const { short } = wordsOf(outcome);
-    counts.set(short, (counts.get(short) ?? 0) + 1);
-  }
-  return [`${what}: ${[...counts].map(([short, count]) => `${short} (${count})`).join(', ')}\n`];
+  for (const { failure } of outcomes) counts.set(failure.kind, (counts.get(failure.kind) ?? 0) + 1);
+  return [`${what}: ${[...counts].map(([kind, count]) => `${kind} (${count})`).join(', ')}\n`];
 }

@@ -1,9 +1,9 @@
 // The requests that tell how a failure did harm, with the client that sent each.
 import { haveCommonKeys } from '@corral/witness';
 import type { Seen } from '@corral/witness';
-import { cameFirst, retryOf } from '../runs/attempt.js';
+import { cameFirst } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
-import { dialectOf, saidOf } from './words.js';
+import { dialectOf, retryAfterError, saidOf } from './words.js';
 
 const before = 3;
 const after = 8;
@@ -17,8 +17,8 @@ export function traceOf(shown: Attempt): string {
   const { seen, failure } = shown;
   const hit = seen.find((one) => one.failure !== undefined);
   const isHeld = failure?.kind === 'overtaken';
-  const second = hit && (isHeld ? cameFirst : retryOf)(hit, shown);
-  const secondMark = isHeld ? '  <- the other one' : '  <- retry';
+  const second = hit && (isHeld ? cameFirst : retryAfterError)(hit, shown);
+  const secondMark = isHeld ? '  <- concurrent request' : '  <- retry';
   const dialect = dialectOf(shown);
   const cleanUpAt = marksOf(shown).find(({ text }) => text === '[clean-up]')?.at ?? Infinity;
   const isMinor = (one: Seen): boolean =>
@@ -29,14 +29,14 @@ export function traceOf(shown: Attempt): string {
   const hasClients = new Set(seen.map(({ client }) => client)).size > 1;
   const width = Math.max(0, ...chosen.map((at) => senderOf((rows[at] as Row).first).length));
   const told = dialect.momentsOf(shown).map((one, i) => {
-    return lineOf(one.at, `${one.text}${i === 0 ? '  <- the fault' : ''}`);
+    return lineOf(one.at, `${one.text}${i === 0 ? '  <- injected fault' : ''}`);
   });
   const requests = chosen.map((at, i): Line => {
     const { first, last, times } = rows[at] as Row;
     const gap = i > 0 && at > (chosen[i - 1] ?? 0) + 1 ? `${'…'.padStart(10)}\n` : '';
     const client = hasClients ? `${senderOf(first).padEnd(width)}  ` : '';
-    const more = times === 1 ? '' : `, ${times} times until ${Math.round(last.at)} ms`;
-    const mark = first === hit ? '  <- the fault' : first === second ? secondMark : '';
+    const more = times === 1 ? '' : `, ${times} times, last at ${Math.round(last.at)} ms`;
+    const mark = first === hit ? '  <- injected fault' : first === second ? secondMark : '';
     const text = `${client}${first.text}   ${saidOf(first, dialect)}${more}${mark}`;
     return { at: first.at, text: gap + lineOf(first.at, text) };
   });
@@ -51,6 +51,20 @@ function marksOf({ result, from }: Attempt): readonly Line[] {
   const failedAt = result?.failure?.at;
   const failure = failedAt === undefined ? [] : [{ at: failedAt, text: 'the test fails' }];
   return [...failure, ...phases].map(({ at, text }) => ({ at: at - from, text }));
+}
+
+/** Explains the parts of a trace that do not explain themselves. */
+export function legendOf({ seen }: Attempt): readonly string[] {
+  const senders = new Set(seen.map(senderOf));
+  const hasLetters = senders.size > 1 && [...senders].some((one) => /^[A-Z]/.test(one));
+  const hit = seen.find(({ failure }) => failure !== undefined);
+  const [comparison, field] = /has the same (value|lease)/.exec(hit?.name ?? '') ?? [];
+  return [
+    ...(hasLetters ? ['Each letter stands for one client.'] : []),
+    ...(comparison === undefined
+      ? []
+      : [`"${comparison}" means that the key's ${field} equals the one that the request expects.`]),
+  ];
 }
 
 function senderOf(request: Seen): string {

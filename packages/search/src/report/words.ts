@@ -1,10 +1,11 @@
 // Faults, and what became of requests, in words for people.
 import { counted } from '@corral/kit';
-import type { ProtocolName, Seen } from '@corral/witness';
+import type { Failure, ProtocolName, Seen } from '@corral/witness';
 import { etcdDialect } from '../etcd/dialect.js';
 import type { Findings, Untried } from '../findings/findings.js';
 import { kubernetesDialect } from '../kubernetes/dialect.js';
 import { userAgentAdvice } from '../kubernetes/user-agent.js';
+import { retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Dialect, FailureWords } from '../runs/dialect.js';
 import { isSilent } from '../runs/examine.js';
@@ -18,8 +19,8 @@ const dialects: Readonly<Record<ProtocolName, Dialect>> = {
   kubernetes: kubernetesDialect,
 };
 
-export const ofTestSaid = 'left out, since your test seems to send these requests itself';
-export const unattributedSaid = "not counted, since the request may be the test's own";
+export const ofTestSaid = 'skipped, because the request seems to come from the test code';
+export const unattributedSaid = 'not counted, because the request may come from the test code';
 
 export function dialectOf({ protocol }: Attempt): Dialect {
   return dialects[protocol];
@@ -49,11 +50,29 @@ export function senderAdviceOn(
 
 export function ratesOf(outcome: Outcome): string {
   const { failed, tries, plainFailed, plainTries } = outcome;
-  return `${isSilent(outcome) ? 'seen' : 'failed'} ${failed} of ${tries} times with it, ${plainFailed} of ${plainTries} without`;
+  return `${isSilent(outcome) ? 'seen' : 'failed'} in ${failed} of ${tries} runs with the fault, and in ${plainFailed} of ${plainTries} without it`;
 }
 
-export function saidOf({ answer, failure }: Seen, dialect: Dialect): string {
-  const said = [answer, failure && dialect.wordsOf(failure)?.short];
+/** The JSON report keeps the released values, some of which mislead in a trace. */
+export function responseOf({ answer }: Seen): string | undefined {
+  if (answer === 'taken' || answer === 'answered') return 'OK';
+  if (answer === 'lease lives') return 'lease is alive';
+  // `refused` is also the name of a fault, and this is an error of the server.
+  return answer?.replace(/^refused: /, 'error: ');
+}
+
+/** Some faults let the request succeed. The same request after that is new work, not a retry. */
+export function retryAfterError(hit: Seen, run: Attempt): Seen | undefined {
+  const { failure, answer, sort } = hit;
+  const { go, back } = (failure && dialectOf(run).wordsOf(failure, hit)?.arrows) ?? {};
+  const isError = answer === undefined || /^(refused: |[45]\d\d )/.test(answer);
+  const hasFailed = isError || go === 'broken' || back === 'broken';
+  return hasFailed && sort !== 'event' ? retryOf(hit, run) : undefined;
+}
+
+export function saidOf(request: Seen, dialect: Dialect): string {
+  const { failure } = request;
+  const said = [responseOf(request), failure && dialect.wordsOf(failure)?.short];
   return said.filter((one) => one !== undefined).join(', ') || 'no response';
 }
 
@@ -63,11 +82,29 @@ export function labelOf(one: Outcome | Untried): string {
   return test === undefined ? idOf(failure) : `${test}: ${idOf(failure)}`;
 }
 
+/** As `labelOf`, but for people: JUnit's test names have to stay the same. */
+export function titleOf(one: Outcome | Untried): string {
+  return labelOf(one) + noteOn('shown' in one ? one.failure : one);
+}
+
+/** The ID that `--only` accepts, with an explanation if it names no request. */
+export function describeFault(failure: Failure): string {
+  return idOf(failure) + noteOn(failure);
+}
+
+function noteOn({ kind }: Failure): string {
+  return kind === 'late-start' ? ' (etcd starts 2 s late)' : '';
+}
+
+export function occurrenceOf({ count, times }: Failure): string {
+  return `occurrence #${count}${times === 2 ? ' and its retry' : ''}`;
+}
+
 /** After "Your test". */
 export function howItEnded({ code, isHung, lengthMs }: Attempt): string {
-  if (code === 0) return 'passed, but the objects ended differently';
+  if (code === 0) return 'passed, but the objects ended up in a different state';
   return isHung
-    ? `did not end, and was stopped after ${(lengthMs / 1000).toFixed(1)} s (--limit gives it more)`
+    ? `hung and was killed after ${(lengthMs / 1000).toFixed(1)} s (--run-timeout allows more time)`
     : `exited with ${code}`;
 }
 
@@ -79,9 +116,9 @@ export function whyMissed({ shown }: Outcome): string {
     return `${problem ?? 'the test failed before the fault'}: ${briefly(shown)}`;
   if (status !== 'passed')
     return status === 'skipped' ? 'the test skipped itself' : 'the test did not run';
-  return problem ?? 'the request did not come';
+  return problem ?? 'the request was not sent';
 }
 
 export function passedUpSaid(count: number): string {
-  return `passed up: in ${counted(count, 'run')} the test failed with the injected error, as the caller of a library should. If your application has to ride these out, add --strict.`;
+  return `propagated: in ${counted(count, 'run')} the injected error was propagated to the test, which is correct for a library. If your application must tolerate these faults, add --strict.`;
 }

@@ -27,7 +27,7 @@ export function templateRunner(listCommand: string): Runner {
 async function listNames(listCommand: string, bench: Workbench): Promise<readonly string[]> {
   const stdoutFile = join(mkdtempSync(join(bench.scratch, 'list-')), 'tests.txt');
   const { code, lines } = await bench.exec({ words: ['sh', '-c', listCommand], stdoutFile });
-  const subject = `the command of --list (${listCommand})`;
+  const subject = `the --list command (${listCommand})`;
   if (code !== 0) {
     throw new CannotList([`${subject} exited with ${code}`, ...lines.slice(-10)].join('\n'));
   }
@@ -84,7 +84,7 @@ function isScript(command: readonly string[], at: number): boolean {
 function withVariable(script: string): string {
   if (indirection.test(script.slice(0, script.lastIndexOf(testPlaceholder)))) {
     throw new CannotList(
-      `${testPlaceholder} cannot be quoted safely in this shell script: write "$${testVariable}" in its place`,
+      `${testPlaceholder} cannot be quoted safely in this shell script: write "$${testVariable}" instead`,
     );
   }
   const reference = `\${${testVariable}}`;

@@ -6,6 +6,7 @@ import type { Ran, RunOptions, Stage } from './stage.js';
 /** Tests that wait for their server get the usual port after this time, and their user advice after twice as long. */
 export const silenceMs = 8_000;
 const pollMs = 100;
+const buildLinesMax = 20;
 
 type Options = {
   readonly protocol: Protocol;
@@ -22,6 +23,8 @@ export class FirstContact implements Stage {
   #hasAdvised = false;
   #taking: Promise<boolean> | undefined;
   #hasPort = false;
+  /** The output of a build that failed, until the command has passed nevertheless. */
+  #buildErrors: readonly string[] | undefined;
 
   constructor(stage: Stage, options: Options) {
     this.#stage = stage;
@@ -67,8 +70,18 @@ export class FirstContact implements Stage {
   /** For a listing, which needs no server unless it waits for one. */
   readonly forListing: Stage = { run: (options) => this.#listen(options) };
 
+  noteFailedBuild(lines: readonly string[]): void {
+    this.#buildErrors = lines;
+  }
+
   /** For a search that ends without a request. `why` goes on with the first sentence. */
   unreached(why: string, log: readonly string[] = []): ClusterError {
+    if (this.#buildErrors !== undefined) {
+      return new ClusterError('E_FAILED', 'the tests failed to build, so no fault was injected', {
+        remedies: ['correct the build errors, and run corral try again'],
+        details: { log: log.length > 0 ? log : this.#buildErrors.slice(-buildLinesMax) },
+      });
+    }
     const { said = '', remedies = [] } = this.#options.protocol.unreachable ?? {};
     return new ClusterError('E_FAILED', `no request reached the cluster${why}. ${said}`, {
       remedies,
@@ -102,6 +115,7 @@ export class FirstContact implements Stage {
     };
     const timer = systemClock.every(pollMs, look);
     const ran = await this.#stage.run(options).finally(() => timer.cancel());
+    if (ran.code === 0) this.#buildErrors = undefined;
     if (ran.seen.length > 0 || this.#hasRequests()) this.#isMade = true;
     this.#silentMs += systemClock.now() - last;
     return ran;
@@ -122,7 +136,7 @@ export class FirstContact implements Stage {
 
   #portIsForeign(): ClusterError {
     return this.unreached(
-      `, and port ${this.#stage.usualPort?.number} is taken. Your tests may be using the server there, and deleting its keys, so Corral does not run them again`,
+      `, and port ${this.#stage.usualPort?.number} is in use by another program. Your tests may be connecting to that server and deleting its keys, so Corral will not run them again`,
     );
   }
 
@@ -133,7 +147,7 @@ export class FirstContact implements Stage {
       this.#hasPort = isTaken;
       if (isTaken) {
         this.#options.say(
-          `no request arrived, so the cluster is now also at localhost:${usualPort?.number}\n`,
+          `no request has arrived yet, so the cluster now also listens on localhost:${usualPort?.number}\n`,
         );
       }
       return isTaken;

@@ -138,7 +138,7 @@ export function mortalIn(seen: readonly Seen[], word: string): readonly string[]
   const others = linesOf(writes).map((line) => `\n  ${line}`);
   throw new ClusterError(
     'E_USAGE',
-    `--kill ${word}: no program with that word wrote anything. The command itself and test runners never die. ` +
-      (others.length === 0 ? 'Nobody did.' : `These wrote:${others.join('')}`),
+    `--kill ${word}: no process with this text in its command line sent a write. The test command and test runners are never killed. ` +
+      (others.length === 0 ? 'No other process sent a write either.' : `These processes sent writes:${others.join('')}`),
   );
 }

@@ -115,7 +115,7 @@ export class Jobs {
     const isOnly = plan.subjects.length === 1 && subject.requests.length > 0;
     if (kill !== undefined && !this.#hasNamedVictims && (isKillable || isOnly)) {
       this.#hasNamedVictims = true;
-      say(`may be killed: ${mortalIn(subject.requests, kill).join(', ')}\n`);
+      say(`processes that may be killed: ${mortalIn(subject.requests, kill).join(', ')}\n`);
     }
     say(lineOfBaseline(this.#session, subject));
   }
@@ -143,14 +143,14 @@ export class Jobs {
       if (deadline.isOver) return [];
       const odd = runs.find((run) => run?.code !== 0 || run.seen.length === 0);
       if (odd === undefined) this.#stages = stages;
-      else if (odd.code === 0) say(`one job at a time: only one cluster got requests\n`);
+      else if (odd.code === 0) say(`running one job at a time: only one of the clusters received requests\n`);
       else {
         const why = assertionOf(odd).message.map((line) => `    ${line}\n`);
-        say(`one job at a time: ${nameOf(subject)} fails beside itself\n${why.join('')}`);
+        say(`running one job at a time: ${nameOf(subject)} fails when it runs in parallel with itself\n${why.join('')}`);
       }
-      if (odd === undefined) say(`${stages.length} jobs side by side\n`);
+      if (odd === undefined) say(`running ${stages.length} jobs in parallel\n`);
     } catch (error) {
-      if (!deadline.isOver) say(`one job at a time: ${errorMessage(error)}\n`);
+      if (!deadline.isOver) say(`running one job at a time: ${errorMessage(error)}\n`);
     }
     return [...this.#stages];
   }

@@ -35,7 +35,7 @@ export async function listTests(wishes: WholeSearch, place: Place): Promise<List
   const { command, cwd, env } = suite;
   const runner = suite.runner ?? runnerOf(command, suite);
   try {
-    if (runner === undefined) throw new CannotList('Corral knows no such test runner');
+    if (runner === undefined) throw new CannotList('the command is not a supported test runner');
     const { contact, scratch } = place;
     const { hasFailed, ...executors } = executorsOf(wishes, place);
     const list = (): Promise<readonly Test[]> =>
@@ -51,17 +51,17 @@ export async function listTests(wishes: WholeSearch, place: Place): Promise<List
       if (mayHelp && (await contact.takePort())) return list();
       throw error;
     });
-    if (tests.length === 0) throw new CannotList(`${runner.name} lists no test`);
+    if (tests.length === 0) throw new CannotList(`${runner.name} found no tests`);
     if (suite.test !== undefined) return { runner: runner.name, tests: named(suite.test, tests) };
-    say(`${runner.name}: ${counted(tests.length, 'test')}, to run one at a time\n`);
+    say(`${runner.name}: ${counted(tests.length, 'test')} found, running one at a time\n`);
     return { runner: runner.name, tests };
   } catch (error) {
     if (place.deadline.isOver) return wholeCommand;
     if (!(error instanceof CannotList)) throw error;
     if (isAskedFor) {
-      throw new ClusterError('E_USAGE', `the tests cannot be listed: ${error.message}`);
+      throw new ClusterError('E_USAGE', `cannot list the tests: ${error.message}`);
     }
-    say(`every run is of the whole command (--list names its tests): ${error.message}\n`);
+    say(`cannot list the tests, so each run executes the whole command (see --list): ${error.message}\n`);
     return wholeCommand;
   }
 }
@@ -80,12 +80,15 @@ function executorsOf({ signal, say }: WholeSearch, { stage, contact, deadline }:
       hasFailed ||= exit.code !== 0;
       return exit;
     },
-    compile(invocation: Invocation, { mayWaitForServer = false } = {}): Promise<Exit> {
-      if (!hasSaid) say('compiling, which does not count against --time\n');
+    async compile(invocation: Invocation, { mayWaitForServer = false } = {}): Promise<Exit> {
+      if (!hasSaid) say('compiling (does not count against --time)\n');
       hasSaid = true;
-      return deadline.without(() =>
+      const exit = await deadline.without(() =>
         exec(mayWaitForServer ? contact.forListing : stage, invocation, signal),
       );
+      // A step that waits for a server may have failed because it found none.
+      if (exit.code !== 0 && !mayWaitForServer) contact.noteFailedBuild(exit.lines);
+      return exit;
     },
   };
 }
@@ -97,7 +100,7 @@ export function named(id: string, tests: readonly Test[]): readonly [Test] {
   if (test !== undefined) return [test];
   const ids = tests.map((one) => one.id);
   const near = nearestName(id, ids) ?? ids.find((one) => one.includes(id));
-  const example = ids[0] === undefined ? '' : `. Tests have ids such as: ${ids[0]}`;
+  const example = ids[0] === undefined ? '' : `. Test IDs look like this: ${ids[0]}`;
   const hint = near === undefined ? example : `. Did you mean: ${near}`;
   throw new ClusterError('E_USAGE', `--test ${id}: the command has no such test${hint}`);
 }

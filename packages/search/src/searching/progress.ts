@@ -2,7 +2,7 @@
 import { counted } from '@corral/kit';
 import type { Subject, Trial } from '../plan/subject.js';
 import { lineOfAside } from '../report/coverage.js';
-import { idOf } from '../runs/failure-id.js';
+import { describeFault } from '../report/words.js';
 import { nameOf } from './session.js';
 import type { Session } from './session.js';
 
@@ -12,11 +12,11 @@ const marks = { finding: '✗', 'to-review': '?', 'passed-up': '↑' };
 export function lineOfBaseline({ plan }: Session, subject: Subject): string {
   const { aside, isRacy, plain, planned } = subject;
   const name = nameOf(subject);
-  if (aside !== undefined) return `  - set aside: ${lineOfAside(aside)}\n`;
+  if (aside !== undefined) return `  - excluded: ${lineOfAside(aside)}\n`;
   const cases = planned.filter(({ depth }) => depth === 'case').length;
   if (isRacy) {
     const rate = `failed ${plain.failed} of ${plain.tries} runs without a fault`;
-    return `${name} is flaky (${rate}), so only the order of its requests is changed; ${counted(cases, 'fault')} to try\n`;
+    return `${name} is flaky (${rate}), so Corral only reorders its requests; ${counted(cases, 'fault')} to try\n`;
   }
   if (plan.subjects.length > 1 || subject.requests.length === 0) return '';
   return `${name} passed ${counted(plain.tries, 'baseline run')}; ${counted(cases, 'fault')} to try\n`;
@@ -41,12 +41,16 @@ export function lineOfTrial(session: Session, subject: Subject, trial: Trial): s
   const isAlone = subjects.length === 1;
   const tests = isAlone
     ? ''
-    : `tests ${subjects.length - waiting.length} done, ${waiting.length} left; `;
-  const left = session.plan.left().filter(({ planned }) => planned.depth === 'case').length;
-  const died = verdict === 'missed' && shown.code !== 0 ? ', failed before the fault' : '';
-  const whose = { application: '', test: ", the test's request", unknown: ', sender unknown' }[
+    : `tests: ${subjects.length - waiting.length} started, ${waiting.length} left; `;
+  // The same split as in the report.
+  const all = session.plan.left();
+  const left = session.plan.needed(all).length;
+  const similar = all.length > left ? `, plus ${all.length - left} similar` : '';
+  const died = verdict === 'missed' && shown.code !== 0 ? ', the test failed before the fault' : '';
+  const missed = verdict === 'missed' && shown.code === 0 ? ', not injected' : '';
+  const whose = { application: '', test: ', sent by the test code', unknown: ', sender unknown' }[
     sender
   ];
   const name = isAlone ? '' : `${nameOf(subject)}: `;
-  return `  ${mark} ${name}${idOf(failure)}${died}${whose}   (${tests}faults ${outcomes.length} done, ${left} left)\n`;
+  return `  ${mark} ${name}${describeFault(failure)}${died}${missed}${whose}   (${tests}faults: ${outcomes.length} tried, ${left} left${similar})\n`;
 }

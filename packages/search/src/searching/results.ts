@@ -60,6 +60,8 @@ function coverageOf(
     idle: known.filter(isIdle).length,
     unrun: unrun.map(({ test }) => test?.id),
     setAside: subjects.flatMap((one) => one.aside ?? flakinessOf(one) ?? []),
+    tried: session.outcomes().length,
+    isInterrupted: wishes.signal.aborted,
     spentMs,
     // Tests that never ran are taken to be like the others.
     completeMs: ((spentMs + leftMs) * subjects.length) / Math.max(1, known.length),

@@ -44,11 +44,11 @@ it('shows a field that ends differently as a diff, in every form, after repeatin
     expect.arrayContaining(['baseline, 6000 ms', 'create claim a#1=refused, 6000 ms']),
   );
   const report = renderFindings(found, ['./a.test']);
-  expect(report).toContain('Your test passed, but the objects ended differently');
+  expect(report).toContain('Your test passed, but the objects ended up in a different state');
   expect(report).toContain(
     'Order tea\n    - status.lastError: (not set)\n    + status.lastError: "<503>"',
   );
-  expect(report).toContain('Seen 3 of 3 times with this fault, 0 of 4 without it.');
+  expect(report).toContain('Seen in 3 of 3 runs with this fault, and in 0 of 4 without it.');
   expect(pageOf(found)).toContain('<b>+ status.lastError: &#34;&#60;503&#62;&#34;</b>');
   const difference = {
     object: 'Order tea',

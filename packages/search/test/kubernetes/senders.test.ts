@@ -75,7 +75,7 @@ it.each([{}, { isStrict: true }])(
     }, wishes);
 
     expect(ranksOf(found)).toEqual({ findings: [], toReview: ['unknown-sender'] });
-    expect(renderFindings(found, [])).toContain('a user agent of its own');
+    expect(renderFindings(found, [])).toContain('a separate user agent');
   },
 );
 
@@ -114,7 +114,7 @@ it('is no success when more was left out than tried', async () => {
     retry(play);
   });
 
-  expect(renderFindings(found, [])).toMatch(/^Too little was tried: no finding in 1 of 4 faults/);
+  expect(renderFindings(found, [])).toMatch(/^Not enough coverage: no findings, but only 1 of 4 faults/);
 });
 
 it('keeps the run that shows whose request it is, where that exposes a bug', async () => {

@@ -54,8 +54,8 @@ it('runs one job at a time where the manager listens on a fixed port, and says w
   const [fixed, free] = [await saidWith([8080]), await saidWith([])];
 
   expect(fixed).toContain('one job at a time: the tests listen on port 8080');
-  expect(fixed).not.toContain('side by side');
-  expect(free).toContain('jobs side by side');
+  expect(fixed).not.toContain('in parallel');
+  expect(free).toContain('jobs in parallel');
 });
 
 it.each([

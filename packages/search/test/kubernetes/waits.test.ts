@@ -35,7 +35,7 @@ it('is a finding when the operator stays stuck while the test is made to wait', 
   expect(report).toContain('Order tea\n    - status.phase: "Done"\n    + status.phase: (not set)');
   expect(report).toContain('no object changed for 32 s');
   expect(report).toMatch(
-    /\[body\]\n.*<- the fault\n +40 ms {2}the test fails\n +50 ms {2}\[clean-up\]\n.*delete order tea/s,
+    /\[body\]\n.*<- injected fault\n +40 ms {2}the test fails\n +50 ms {2}\[clean-up\]\n.*delete order tea/s,
   );
 });
 
@@ -43,7 +43,7 @@ it('is to review when the test passes once it is made to wait', async () => {
   const { found } = await searchOperator((play) => ordering(play, retry(play)));
 
   expect(ranksOf(found)).toEqual({ findings: [], toReview: ['short-wait'] });
-  expect(renderFindings(found, [])).toContain('the test ended before the operator could react');
+  expect(renderFindings(found, [])).toContain('the test finished before the operator could react');
   expect(verdictOf(found)).toBe('untested');
 });
 

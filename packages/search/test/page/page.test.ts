@@ -17,14 +17,14 @@ describe('the page of a finding', () => {
     const { command, found } = recorded();
     const html = pageOf(found, command);
     const told = [
-      '1 finding, from 1 of 8 faults',
-      'The response to this request was lost, after etcd had applied it:',
+      '1 finding, caused by 1 of 8 faults',
+      'The response to this request was lost after etcd had applied the request:',
       'each letter is sent',
       '- &#39;to Ann&#39;,',
-      'The retry met what the first attempt had done, and took that for a conflict.',
-      'the fault Txn: if jobs/0 exists: delete jobs/0 condition held, response lost',
+      'The condition of the retry failed because the first attempt had already been applied.',
+      'injected fault Txn: if jobs/0 exists: delete jobs/0 condition held, response lost',
       'retry first difference Txn: if jobs/0 exists: delete jobs/0 condition did not hold',
-      'The same run without it',
+      'Baseline run, without the fault',
       'corral try --only &#39;Txn: if jobs/0 exists: delete jobs/0#1=answer-lost&#39; -- node --test jobs.test.js',
       'Survived: 7',
     ];
@@ -52,7 +52,7 @@ describe('the page of a finding', () => {
     const html = pageOf(findingsIn([runOf('Put a -> taken\nPut b !refused\nPut c', { output })]));
 
     expect(wordsOf(html)).toMatch(
-      /Put a taken printed at 0.5 .*Put b refused printed at 1.5 .*Put c/,
+      /Put a OK printed at 0.5 .*Put b refused printed at 1.5 .*Put c/,
     );
   });
 
@@ -62,7 +62,7 @@ describe('the page of a finding', () => {
     );
 
     expect(wordsOf(pageOf(findingsIn([run])))).toMatch(
-      /the fault Put stock held back .* came first Put stock taken .* A Put stock goes on taken .* Get y/,
+      /injected fault Put stock delayed .* applied first Put stock OK .* A Put stock is released OK .* Get y/,
     );
   });
 
@@ -93,7 +93,7 @@ it('several findings have a list that leads to them', () => {
   );
   const links = [...html.matchAll(/<a href="#([\w-]+)">([^<]+)/g)];
 
-  expect(links.map(([, , text]) => text)).toEqual(['refused: Put a', 'response lost: Put b']);
+  expect(links.map(([, , text]) => text)).toEqual(['refused: Put a', 'answer-lost: Put b']);
   for (const [, id] of links) expect(html).toContain(`<section class="finding" id="${id}"`);
 });
 
@@ -105,7 +105,7 @@ it('a search without findings has a page that says what it has shown', () => {
     /✓ Your application survived the fault Survived: 1 Put a#1=refused/,
   );
   expect(wordsOf(pageOf(findingsOf([survived], [failure, failure], new Set())))).toMatch(
-    /\? Too little was tried: no finding in 1 of 3 faults/,
+    /\? Not enough coverage: no findings, but only 1 of 3 faults/,
   );
 });
 

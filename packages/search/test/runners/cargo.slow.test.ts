@@ -160,11 +160,11 @@ mod tests {
     const host = /^host: (.+)/m.exec(version.stdout)![1]!;
 
     await expect(list('cargo test', bench)).rejects.toThrow(
-      'a/tests/own.rs has a test harness of its own',
+      'a/tests/own.rs uses a custom test harness',
     );
     await expect(
       list(`cargo test --lib --config target.${host}.runner="env"`, bench),
-    ).rejects.toThrow(/has a runner/);
+    ).rejects.toThrow(/is configured with a runner/);
     expect(existsSync(join(bench.cwd, 'ran'))).toBe(false);
   });
 });

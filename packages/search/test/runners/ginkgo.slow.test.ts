@@ -185,7 +185,7 @@ describe.skipIf(ginkgo === undefined)('a prebuilt binary with a Ginkgo suite', (
   it.each(['own-focus', 'own-report'])('claims nothing of a suite with its %s', async (MODE) => {
     expect(idsOf(await list([binary], benchWith({ MODE })))).toEqual(['TestPlain', 'TestShop']);
     await expect(list([binary, '-test.run=Shop'], benchWith({ MODE }))).rejects.toThrow(
-      'TestShop gives RunSpecs a configuration that overrides',
+      'TestShop calls RunSpecs with a configuration that overrides',
     );
     expect(await resultOf('cart loop 1', MODE)).toEqual({ status: 'not-run' });
   });

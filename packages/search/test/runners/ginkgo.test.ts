@@ -45,7 +45,7 @@ describe('the ginkgo command', () => {
   it.each([
     [
       'ginkgo --after-run-hook=x',
-      "ginkgo's flag --after-run-hook cannot be applied to a run of one spec",
+      "ginkgo's flag --after-run-hook cannot be used when running a single spec",
     ],
     ['ginkgo --focus', "ginkgo's flag --focus needs a value"],
     ['ginkgo . -v', 'ginkgo takes -v only before the packages'],

@@ -87,7 +87,7 @@ describe('a runner behind a package script', () => {
     ['node server.js & mocha', 'a background job'],
     ['mocha || true', 'an alternative'],
     ['mocha && node --test', 'two test runners'],
-    ['. ./env.sh && mocha', 'changes its shell with ". ./env.sh"'],
+    ['. ./env.sh && mocha', 'changes the state of its shell with ". ./env.sh"'],
     ['mocha --host "$ETCD_HOST"', 'depend on $ETCD_HOST'],
     ['npm run test', 'calls itself'],
     ['npx --workspaces mocha', 'npx is called with --workspaces'],

@@ -206,6 +206,6 @@ export class Witness {
 
 function cannotKill(): Promise<void> {
   return Promise.reject(
-    new Error('the witness cannot kill a leader: it was opened without killLeader'),
+    new Error('the fault-injection proxy cannot kill the leader: it was opened without killLeader'),
   );
 }

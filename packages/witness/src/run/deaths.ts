@@ -17,7 +17,7 @@ export class Deaths {
   doom(kind: Death, entry: Entry, connection: Connection): boolean {
     const victims = this.#clients?.of(connection).victims;
     if (victims === undefined) {
-      entry.problem = 'it came from no process that may be killed';
+      entry.problem = 'the request did not come from a process that may be killed';
     } else if (kind === 'killed-after') {
       this.#doomed.set(entry, victims);
     } else {
@@ -43,6 +43,6 @@ function kill(kind: Death, entry: Entry, victims: readonly number[]): boolean {
       // It has ended by itself.
     }
   }
-  if (entry.failure === undefined) entry.problem = 'its process had already exited';
+  if (entry.failure === undefined) entry.problem = 'the process that sent the request had already exited';
   return entry.failure !== undefined;
 }

@@ -298,7 +298,7 @@ it('a failure that does not suit its request says so, and the request passes', a
   const { came } = witness.failNext('list pods in *', 'conflict');
 
   expect((await byHttp1('GET', url)).status).toBe(200);
-  expect(await came).toMatchObject({ problem: 'conflict needs a write of an object with a name' });
+  expect(await came).toMatchObject({ problem: 'conflict needs a write to a named object' });
   expect((await came).failure).toBeUndefined();
 });
 

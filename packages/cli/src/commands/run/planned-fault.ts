@@ -20,16 +20,16 @@ export function readPlannedFault(text: string): PlannedFault {
   const [kind = ''] = words;
   if (!known.includes(kind)) {
     throw new UsageError(
-      `--fault '${text}': there are ${known.join(', ')}, as in 'kill leader @2s'`,
+      `--fault '${text}': unknown fault. Use one of ${known.join(', ')}, for example 'kill leader @2s'`,
     );
   }
   const [, , extra] = words;
   if (nodeFaultKinds.some((one) => one === kind) && extra !== undefined && !extra.startsWith('-')) {
-    throw new UsageError(`--fault '${text}': ${extra} is no option of it; a time begins with @`);
+    throw new UsageError(`--fault '${text}': unexpected argument ${extra}; a time must start with @, such as @2s`);
   }
   const atMs = time === undefined ? undefined : parseDuration(time);
   if (time === undefined || atMs !== undefined) return { words, atMs };
-  throw new UsageError(`--fault '${text}': @${time} is no time such as @250ms or @2s`);
+  throw new UsageError(`--fault '${text}': @${time} is not a valid time; use a duration such as @250ms or @2s`);
 }
 
 /** With times by chance where none were given: a run may be quicker than the one that took `lengthMs`. */

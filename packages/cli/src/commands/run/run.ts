@@ -62,7 +62,7 @@ export async function runCommand(
   const faults = flags.fault.map(readPlannedFault);
   const repeat = whole('--repeat', flags.repeat ?? '1');
   const seed = whole('--seed', flags.seed ?? String(randomInt(1_000_000)));
-  if (repeat === 0) throw new UsageError('--repeat 0: at least one run is needed');
+  if (repeat === 0) throw new UsageError('--repeat 0: must be at least 1');
   checkBootFlags(flags);
   requireProgram(command, context);
   const { ports, surround } = await (await protocolOf(flags)).forRun(flags, context);
@@ -103,7 +103,7 @@ async function runAll(
     if (plain.code !== 0) return tellFailure(stage, plain, 'without a fault');
     requireReached(around);
     if (flags.quiet !== true) {
-      tell(context, `corral: passed without a fault in ${seconds(lengthMs)}; seed ${seed}\n`);
+      tell(context, `corral: the baseline run passed in ${seconds(lengthMs)}; seed ${seed}\n`);
     }
   }
   let passed = 0;
@@ -126,12 +126,12 @@ async function runAll(
     }
     passed += 1;
     for (const { words } of run.late) {
-      tell(context, `corral: the command ended before the fault came: ${words.join(' ')}\n`);
+      tell(context, `corral: the command exited before this fault was injected: ${words.join(' ')}\n`);
     }
   }
   if (context.signal.aborted) return interrupted;
   if (repeat > 1 && flags.quiet !== true) {
-    const more = unharmed > 0 ? `; ${unharmed} more ended before any fault came` : '';
+    const more = unharmed > 0 ? `; ${unharmed} more finished before any fault was injected, and did not count` : '';
     tell(context, `corral: passed ${repeat} of ${repeat}${more}\n`);
   }
   return 0;
@@ -162,7 +162,7 @@ function untested(
   }: Readonly<Record<'repeat' | 'lengthMs' | 'passed' | 'unharmed', number>>,
 ): ClusterError {
   const others =
-    passed === 0 ? '' : `, in ${unharmed} runs; only ${passed} of ${repeat} met one, and passed`;
+    passed === 0 ? '' : `. This happened in ${unharmed} runs; only ${passed} of the ${repeat} requested runs passed with a fault`;
   const isByChance = faults.every(({ atMs }) => atMs === undefined);
   const options = [
     ...optionsOf(flags),
@@ -170,11 +170,11 @@ function untested(
     ...(isByChance ? [`--repeat ${repeat * 10}`] : []),
   ];
   const why = isByChance
-    ? 'chance gets more tries'
-    : 'without a time, it comes while the command runs';
+    ? 'tries more random times'
+    : 'without a time, the fault is injected while the command runs';
   return new ClusterError(
     'E_FAULT_LATE',
-    `the command passed, but ended after ${seconds(lengthMs)}, before any fault came${others}`,
+    `the command passed, but exited after ${seconds(lengthMs)}, before any fault was injected${others}`,
     { remedies: [`${againWith(options, command)}  # ${why}`] },
   );
 }
@@ -245,7 +245,7 @@ async function causeFault(
   const streams = { stdout: () => undefined, stderr: (text: string) => void (said += text) };
   const line = ['fault', ...words, ...more, '-q', '-n', cluster.name];
   const code = await corral(line, { ...context, streams });
-  if (code !== 0) tell(context, `corral: no fault "${words.join(' ')}": ${said}`);
+  if (code !== 0) tell(context, `corral: cannot inject the fault "${words.join(' ')}": ${said}`);
   return code;
 }
 
@@ -254,7 +254,7 @@ function tellFailure({ command, flags, context }: Stage, run: Ended, which: stri
   const when = [which, `after ${seconds(run.lengthMs)}`].filter((one) => one !== '').join(', ');
   tell(
     context,
-    `\ncorral: the command ended with ${run.code} ${when}\n${storyOf(run)}again: ${again}\n`,
+    `\ncorral: the command exited with ${run.code} ${when}\n${storyOf(run)}Reproduce: ${again}\n`,
   );
   return run.code;
 }

@@ -7,20 +7,22 @@ import type { Reach, Surroundings } from '../../temporary-cluster/surroundings.j
 /** Tests that hang would otherwise never get the warning. */
 const silenceMs = 5_000;
 
-const elsewhere = `  Unless a fault blocked their first connection, the tests have not used ETCD_ENDPOINTS. Say where they look for etcd:
-    --port 2379                  a fixed port of localhost
-    --env 'NAME={host}:{port}'   their own variable; also {url} and {urls}
-  Embedded etcd and containers that the tests start are out of reach.
+const elsewhere = `  Unless the tests failed to start or a fault blocked their first connection, they do not use ETCD_ENDPOINTS.
+  Specify where they connect to etcd:
+    --port 2379                  a fixed port on localhost
+    --env 'NAME={host}:{port}'   another environment variable; {url} and {urls} also work
+  Corral cannot inject faults into an embedded etcd or a container that the tests start.
 `;
-const ownEtcd = `  The tests started an etcd of their own, and --fault acts only on Corral's cluster.
-  corral try injects faults into the requests to such a server.
+const ownEtcd = `  The tests started their own etcd, but --fault only affects Corral's cluster.
+  Use corral try to inject faults into requests to that etcd.
 `;
 
+/** For a command that has failed: it may not have got as far as its tests. */
 export function warnOfBypass(around: Surroundings, context: Context): void {
   const error = around.bypassed?.();
   if (error === undefined) return;
   const remedies = error.remedies.map((one) => `  ${one}\n`).join('');
-  tell(context, `corral: ${error.message}\n${remedies}`);
+  tell(context, `corral: ${error.message}\nIf the command failed before its tests ran, for example with a compile error, fix that first. Otherwise:\n${remedies}`);
 }
 
 export class UnreachedWarning {
@@ -53,7 +55,7 @@ export class UnreachedWarning {
     // Where the cluster cannot tell, there is no reason to warn.
     const reach = this.#isReached ? 'reached' : await this.#look().catch(() => 'reached' as const);
     if (reach === 'reached' && !this.#isReached && this.#hasWarned) {
-      tell(this.#context, 'corral: requests have reached the cluster by now\n');
+      tell(this.#context, 'corral: requests are now reaching the cluster\n');
     }
     this.#isReached = reach === 'reached';
     return reach;

@@ -18,6 +18,8 @@ import type { SearchFlags } from '../../temporary-cluster/protocol.js';
 
 export type TryFlags = SearchFlags & {
   readonly time?: string;
+  readonly runTimeout?: string;
+  /** The older name of `runTimeout`. */
   readonly limit?: string;
   readonly only: readonly string[];
   /** A part of the command line of the program that may be killed. */
@@ -29,6 +31,8 @@ export type TryFlags = SearchFlags & {
   readonly shard?: string;
   readonly accept?: boolean;
   readonly junit?: string;
+  readonly html?: string;
+  /** The older name of `html`. */
   readonly page?: string;
 };
 
@@ -54,12 +58,12 @@ export function wishesOf(flags: TryFlags, context: Context): Wishes {
   // Each has its members and the command.
   const usualJobs = Math.max(1, Math.floor(availableParallelism() / 2));
   const jobs = whole('--jobs', flags.jobs ?? String(usualJobs));
-  if (jobs === 0) throw new UsageError('--jobs 0: at least one is needed');
-  if (flags.kill?.trim() === '') throw new UsageError('--kill: a part of a command line is needed');
+  if (jobs === 0) throw new UsageError('--jobs 0: must be at least 1');
+  if (flags.kill?.trim() === '') throw new UsageError('--kill: expected part of the command line of the process to kill');
   const only = flags.only.map((text) => readOnly(text, failureKinds[protocolNameOf(flags)]));
   if (flags.kill === undefined && only.some(({ kind }) => kind.startsWith('killed-'))) {
     throw new UsageError(
-      'killed-before and killed-after need --kill WORD, which says what may die',
+      'killed-before and killed-after require --kill TEXT, which selects the processes to kill',
     );
   }
   return {
@@ -71,7 +75,7 @@ export function wishesOf(flags: TryFlags, context: Context): Wishes {
     ...patienceOf(flags),
     accepted: readAccepted(resolve(context.folder, acceptedName)),
     junitPath: reportPath('--junit', flags.junit, context),
-    pagePath: reportPath('--page', flags.page, context),
+    pagePath: flags.html === undefined ? reportPath('--page', flags.page, context) : reportPath('--html', flags.html, context),
   };
 }
 
@@ -80,12 +84,13 @@ function patienceOf(flags: TryFlags): {
   readonly timeMs: number;
   readonly limitMs: number | undefined;
 } {
-  const { time, limit, only } = flags;
+  const { time, runTimeout, only } = flags;
+  const [option, limit] = runTimeout === undefined ? ['--limit', flags.limit] : ['--run-timeout', runTimeout];
   const [usualTimeMs, usualLimitMs] =
     only.length > 0 ? [Infinity, Infinity] : [searchMs, undefined];
   return {
     timeMs: time === undefined ? usualTimeMs : duration('--time', time),
-    limitMs: limit === undefined ? usualLimitMs : duration('--limit', limit),
+    limitMs: limit === undefined ? usualLimitMs : duration(option, limit),
   };
 }
 
@@ -104,24 +109,24 @@ function reportPath(
   } catch (error) {
     throw new UsageError(`${option} ${name}: ${errorMessage(error)}`);
   }
-  throw new UsageError(`${option} ${name}: that is no file`);
+  throw new UsageError(`${option} ${name}: not a regular file`);
 }
 
 function readOnly(text: string, kinds: readonly FailureKind[]): Failure {
   const failure = readId(text, kinds);
   if (failure !== undefined) return failure;
   throw new UsageError(
-    `--only '${text}': NAME#COUNT=FAULT is needed, as a finding has it. FAULT is one of ${kinds.join(', ')}`,
+    `--only '${text}': expected REQUEST#COUNT=FAULT, as printed in a finding. FAULT is one of ${kinds.join(', ')}. Append -twice, as in refused-twice, to fail the retry as well`,
   );
 }
 
 function readShard({ shard, only }: TryFlags): Shard | undefined {
   if (shard === undefined) return undefined;
   if (only.length > 0)
-    throw new UsageError('--shard splits a search, and --only makes none: leave one out');
+    throw new UsageError('--shard cannot be combined with --only, which injects only the faults that you name');
   const [index = 0, count = 0] = /^(\d{1,6})\/(\d{1,6})$/.exec(shard)?.slice(1).map(Number) ?? [];
   if (index >= 1 && index <= count) return { index, count };
   throw new UsageError(
-    `--shard ${shard}: INDEX/COUNT is needed, from 1/8 to 8/8 for eight machines`,
+    `--shard ${shard}: expected INDEX/COUNT, such as 1/8 to 8/8 for eight machines`,
   );
 }

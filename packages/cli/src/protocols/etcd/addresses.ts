@@ -23,7 +23,7 @@ export async function chooseAddresses({ port, env }: BootFlags): Promise<Address
   const templates = readEnvTemplates(env);
   if (port === undefined && lacksPort(templates)) {
     throw new UsageError(
-      '--env: {host} does not tell your tests the port. Set another variable from {port}, or add the one that they use, such as --port 2379',
+      '--env: {host} does not include the port. Set another variable from {port}, or add the port that your tests use, such as --port 2379',
     );
   }
   const ports = readPorts(port) ?? (needSingleAddress(templates) ? [await freePort()] : []);

@@ -8,7 +8,7 @@ import type { BootFlags } from '../../temporary-cluster/boot.js';
 import type { RunSetting } from '../../temporary-cluster/protocol.js';
 import type { Surroundings } from '../../temporary-cluster/surroundings.js';
 import { chooseAddresses, withTemplates } from './addresses.js';
-import { LocalPorts } from './local-ports.js';
+import { LocalPorts, rethrowPortError } from './local-ports.js';
 import { EtcdShim } from './shim/shim.js';
 import { certify } from './tls.js';
 
@@ -16,7 +16,7 @@ import { certify } from './tls.js';
 export async function prepareRun(flags: BootFlags, context: Context): Promise<RunSetting> {
   const addresses = await chooseAddresses(flags);
   const { ports } = addresses;
-  await requireLocalPorts(ports);
+  await requireLocalPorts(ports).catch(rethrowPortError);
   const isTls = flags.tls === true;
   // With TLS the user's ports are ours, and lead to a plain one of the cluster.
   const ofCluster = isTls && ports.length > 0 ? [await freePort()] : ports;

@@ -1,7 +1,16 @@
 // Ports of localhost that this process holds, and that lead through the fault-injection proxy to a living member.
 import { localPortError, takeLocalPort } from '@corral/cluster';
+import { ClusterError } from '@corral/kit';
 import type { Listener } from '@corral/kit';
 import type { Witness } from '@corral/witness';
+
+/** The usual remedy also says how to move a stopped cluster, which `run` and `try` never have. */
+export function rethrowPortError(error: unknown): never {
+  if (!(error instanceof ClusterError)) throw error;
+  throw error.withRemedies(
+    error.remedies.map((one) => (one.includes('corral up') ? 'use another port with --port' : one)),
+  );
+}
 
 export class LocalPorts {
   readonly #listeners = new Map<number, Listener>();
@@ -74,7 +83,7 @@ export class LocalPorts {
     this.#yielded.clear();
     for (const [port, listener] of this.#listeners) {
       await listener.reopen().catch((error: unknown) => {
-        throw localPortError(port, error);
+        rethrowPortError(localPortError(port, error));
       });
     }
   }
@@ -86,7 +95,7 @@ export class LocalPorts {
 
   async #add(port: number): Promise<void> {
     if (this.#listeners.has(port)) return;
-    const listener = await takeLocalPort(port);
+    const listener = await takeLocalPort(port).catch(rethrowPortError);
     this.#listeners.set(port, listener);
     if (this.#isClosed) listener.close();
     else this.#serve?.(listener);

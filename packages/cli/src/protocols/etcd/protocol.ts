@@ -10,7 +10,7 @@ export const etcd: CommandProtocol = {
 
   async forSearch(flags, { only, ...options }) {
     if (flags.operator !== undefined) {
-      throw new UsageError('--operator names a client of an API server: add --kubernetes');
+      throw new UsageError('--operator requires --kubernetes');
     }
     const canLoseLeader = whole('--central', flags.central ?? '3') >= membersToLoseOne;
     if (!canLoseLeader && only.some(({ kind }) => kind === 'leader-killed')) {
@@ -19,7 +19,7 @@ export const etcd: CommandProtocol = {
     const hasFixedPort = flags.port !== undefined;
     if (hasFixedPort && whole('--jobs', flags.jobs ?? '1') > 1) {
       throw new UsageError(
-        `--jobs ${flags.jobs}: only one cluster can have the port of --port. Use --jobs 1, or --env in place of --port`,
+        `--jobs ${flags.jobs}: only one cluster can listen on the port given with --port. Use --jobs 1, or --env instead of --port`,
       );
     }
     const [{ etcdProtocol }, { EtcdStage }] = await Promise.all([

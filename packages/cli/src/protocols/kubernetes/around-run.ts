@@ -14,7 +14,7 @@ const returnLimitMs = 60_000;
 /** Only a search knows which processes it may kill. */
 const kinds = failureKinds.kubernetes.filter((kind) => !kind.startsWith('killed-'));
 const stopped =
-  "only earlier runs sent requests to Corral's API server, so no fault could reach this one. Its tests may not have run.";
+  "this run sent no requests to Corral's API server, although earlier runs did, so no fault could affect it. The tests may have been skipped.";
 const uncached = [
   'run Gradle with --rerun after the test task, or it skips tests that are up to date',
   'run go test with -count=1, or it prints cached results',
@@ -40,7 +40,7 @@ export async function surroundWithKubernetes(
     bypassed() {
       if (testbed.witness.isReached) return undefined;
       if (wasReached) return new ClusterError('E_FAILED', stopped, { remedies: uncached });
-      const message = `no request reached Corral's API server, so no fault can reach the tests. ${bypass.said}`;
+      const message = `no request reached Corral's API server, so no fault can affect the tests. ${bypass.said}`;
       return new ClusterError('E_FAILED', message, { remedies: bypass.remedies });
     },
     async reset() {

@@ -55,7 +55,7 @@ export function drawSteps(steps: readonly Step[], side: Side, place?: string): s
 function answerOf(steps: readonly Step[]): string {
   const said = steps[0]?.said ?? '';
   if (steps.length < 2) return said;
-  const times = `${steps.length} times until ${Math.round(steps.at(-1)?.at ?? 0)} ms`;
+  const times = `${steps.length} times, last at ${Math.round(steps.at(-1)?.at ?? 0)} ms`;
   return said === '' ? times : `${said}, ${times}`;
 }
 

@@ -4,13 +4,13 @@ import { assertionOf, placeOf } from '../../findings/assertion.js';
 import type { Finding } from '../../findings/findings.js';
 import type { Attempt } from '../../runs/attempt.js';
 import type { Outcome } from '../../runs/examine.js';
-import { idOf } from '../../runs/failure-id.js';
 import { adviceOn } from '../advice.js';
 import { againWith } from '../again.js';
 import type { Origin } from '../again.js';
 import { asTest } from '../as-test.js';
 import { diffOf, differencesSaid } from '../differences.js';
-import { howItEnded, wordsOf } from '../words.js';
+import { legendOf } from '../trace.js';
+import { describeFault, howItEnded, occurrenceOf, wordsOf } from '../words.js';
 import { drawRuns } from './picture.js';
 
 export type Told = Origin & {
@@ -29,8 +29,8 @@ export function renderFinding(finding: Finding, told: Told): string {
   const name =
     failure.name === ''
       ? ''
-      : `<p class="reason"><code>${escapeHtml(failure.name)}</code> (#${failure.count})</p>`;
-  const others = alike.map((one) => `<li><code>${escapeHtml(idOf(one.failure))}</code></li>`);
+      : `<p class="reason"><code>${escapeHtml(failure.name)}</code> (${occurrenceOf(failure)})</p>`;
+  const others = alike.map((one) => `<li><code>${escapeHtml(describeFault(one.failure))}</code></li>`);
   return [
     `<section class="finding" id="${id}" aria-labelledby="${id}-name">`,
     `<h2 id="${id}-name"><b>✗</b> ${escapeHtml(wordsOf(outcome).story)}</h2>`,
@@ -38,11 +38,12 @@ export function renderFinding(finding: Finding, told: Told): string {
     `<div class="facts">${renderHarm(outcome)}`,
     `<div>${sentences.map((line) => `<p>${escapeHtml(line)}</p>`).join('')}</div></div>`,
     drawRuns(shown, shown.baseline ?? plain, `${id}-difference`),
-    renderCode('Again', againWith(outcome, told)),
+    ...legendOf(shown).map((line) => `<p class="note">${escapeHtml(line)}</p>`),
+    renderCode('Reproduce', againWith(outcome, told)),
     test === undefined ? '' : renderCode(test.where, test.lines.join('\n')),
     others.length === 0
       ? ''
-      : `<details><summary>The same with ${others.length} more</summary><ul>${others.join('')}</ul></details>`,
+      : `<details><summary>Other faults with the same result: ${others.length}</summary><ul>${others.join('')}</ul></details>`,
     '</section>',
   ].join('\n');
 }

@@ -7,15 +7,14 @@ import { isFresh, judge } from '../../findings/verdict.js';
 import { isSuspect } from '../../runs/examine.js';
 import { againWith } from '../again.js';
 import type { Origin } from '../again.js';
-import { briefly, lineOfAside, sentenceOnTests, sentenceOnTime } from '../coverage.js';
+import { briefly, lineOfAside, sentenceOnCounts, sentenceOnTests, sentenceOnTime, whyUnfinished } from '../coverage.js';
 import {
   harmOf,
-  labelOf,
+  titleOf,
   passedUpSaid,
   ratesOf,
   senderAdviceOn,
   whyMissed,
-  wordsOf,
 } from '../words.js';
 import { arrowSymbols } from './arrow-symbols.js';
 import { renderFinding } from './finding.js';
@@ -35,7 +34,7 @@ export function writeFindingsPage(
   const broken = found.findings.filter(isFresh);
   const title = ['corral try', ...options, '--', ...command].join(' ');
   const links = broken.map(({ outcome }, i) => {
-    const parts = [outcome.shown.test ?? '', wordsOf(outcome).short, outcome.failure.name];
+    const parts = [outcome.shown.test ?? '', outcome.failure.kind, outcome.failure.name];
     const text = parts.filter((part) => part !== '').join(': ');
     return `<li><a href="#finding-${i + 1}">${escapeHtml(text)}</a></li>`;
   });
@@ -62,9 +61,10 @@ function renderToReview(toReview: readonly Finding[], origin: Origin): string {
   const items = toReview.map(({ outcome, alike, ranking }) => {
     const more = alike.length === 0 ? '' : `, and ${alike.length} more`;
     return [
-      `<h3><code>${escapeHtml(labelOf(outcome))}</code>${more}</h3>`,
+      `<h3><code>${escapeHtml(titleOf(outcome))}</code>${more}</h3>`,
       `<p>${escapeHtml(harmOf(outcome))}</p>`,
       `<p>${escapeHtml(`${ranking.said}; ${ratesOf(outcome)}`)}</p>`,
+      '<p>Reproduce:</p>',
       `<pre class="command">${escapeHtml(againWith(outcome, origin))}</pre>`,
     ].join('');
   });
@@ -75,20 +75,21 @@ function restOf(found: Findings): readonly string[] {
   const { passedUp, coverage } = found;
   const accepted = [...found.findings, ...found.toReview].filter(({ isAccepted }) => isAccepted);
   const lists: readonly (readonly [string, readonly string[]])[] = [
-    ['Survived', found.survived.map(labelOf)],
-    ['Passed up', passedUp.map((one) => `${labelOf(one)}: ${briefly(one.shown)}`)],
-    ["Not counted, at requests that may be the test's own", found.unattributed.map(labelOf)],
-    ['No clear result', found.unclear.filter((one) => !isSuspect(one)).map(labelOf)],
-    ['Not injected', found.missed.map((one) => `${labelOf(one)}: ${whyMissed(one)}`)],
-    ['Accepted', accepted.flatMap(outcomesOf).map(labelOf)],
-    ['Tests that were set aside', coverage?.setAside.map(lineOfAside) ?? []],
-    ['No time for these tests', coverage?.unrun.map((test) => test ?? 'the command') ?? []],
-    ['No time for these faults', found.untried.map(labelOf)],
-    ['Not tried, at similar requests', found.similar.map(labelOf)],
-    ['Left out, at requests that your test seems to send', found.ofTest.map(labelOf)],
+    ['Survived', found.survived.map(titleOf)],
+    ['Errors propagated to the test', passedUp.map((one) => `${titleOf(one)}: ${briefly(one.shown)}`)],
+    ['Not counted, because the request may come from the test code', found.unattributed.map(titleOf)],
+    ['Inconclusive', found.unclear.filter((one) => !isSuspect(one)).map(titleOf)],
+    ['Not injected', found.missed.map((one) => `${titleOf(one)}: ${whyMissed(one)}`)],
+    ['Accepted in corral-try.json', accepted.flatMap(outcomesOf).map(titleOf)],
+    ['Excluded tests', coverage?.setAside.map(lineOfAside) ?? []],
+    [`Tests not run (${whyUnfinished(coverage)})`, coverage?.unrun.map((test) => test ?? 'the command') ?? []],
+    [`Faults not tried (${whyUnfinished(coverage)})`, found.untried.map(titleOf)],
+    ['Faults not tried (similar requests)', found.similar.map(titleOf)],
+    ['Skipped, because the request seems to come from the test code', found.ofTest.map(titleOf)],
   ];
   const sentences = [
     passedUp.length === 0 ? undefined : `↑ ${passedUpSaid(passedUp.length)}`,
+    sentenceOnCounts(found),
     coverage && sentenceOnTests(coverage),
     sentenceOnTime(found),
   ];

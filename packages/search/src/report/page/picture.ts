@@ -27,7 +27,7 @@ export function drawRuns(shown: Attempt, plain: Attempt | undefined, id: string)
   const rows = sideBySide(steps.shown, steps.plain);
   const { parts, difference } = outlineOf(rows, plain !== undefined);
   const clients = clientsIn([...steps.shown, ...steps.plain]);
-  const lanes = clients.length < 2 ? ['Program'] : clients.slice(0, lanesMost);
+  const lanes = clients.length < 2 ? ['Client'] : clients.slice(0, lanesMost);
   const different = difference?.row.shown ?? difference?.row.plain;
   const draw = (which: keyof Row, name: string, run: Attempt): string => {
     const output = outputBeside(run, steps[which]);
@@ -48,7 +48,7 @@ export function drawRuns(shown: Attempt, plain: Attempt | undefined, id: string)
     `<p>${sentenceOn(difference, id)}</p>`,
     `<div class="${[...classes, 'two'].join(' ')}" style="${size}">`,
     first,
-    draw('plain', 'The same run without it', plain),
+    draw('plain', 'Baseline run, without the fault', plain),
     '</div>',
   ].join('\n');
 }
@@ -60,7 +60,7 @@ function clientsIn(steps: readonly Step[]): readonly string[] {
 
 function sentenceOn(difference: Difference | undefined, id: string): string {
   return difference === undefined
-    ? 'Apart from the fault, both runs wrote the same, and got the same responses.'
+    ? 'Apart from the fault, both runs sent the same writes and received the same responses.'
     : `First difference: <a href="#${id}">${escapeHtml(difference.text)}</a>`;
 }
 

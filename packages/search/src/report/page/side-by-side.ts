@@ -77,14 +77,14 @@ export function firstDifference(rows: readonly Row[]): Difference | undefined {
     if (shown?.isHit || shown?.id === endId || plain?.id === endId) continue;
     if (shown !== undefined && plain !== undefined) {
       if (shown.said === plain.said) continue;
-      return { row, text: `“${shown.said}” in place of “${plain.said}” for ${shown.text}` };
+      return { row, text: `“${shown.said}” instead of “${plain.said}” for ${shown.text}` };
     }
     if (shown !== undefined && isNew(shown, ids.plain) && !isMended(shown)) {
       const answer = shown.said === '' ? '' : `: ${shown.said}`;
-      return { row, text: `${shown.text} came only with the fault${answer}` };
+      return { row, text: `${shown.text} occurred only with the fault${answer}` };
     }
     if (plain !== undefined && isNew(plain, ids.shown)) {
-      return { row, text: `${plain.text} came only without the fault` };
+      return { row, text: `${plain.text} occurred only without the fault` };
     }
   }
   return undefined;

@@ -1,9 +1,9 @@
 // A run as the steps that its picture has, from top to bottom.
 import type { Seen } from '@corral/witness';
-import { cameFirst, retryOf } from '../../runs/attempt.js';
+import { cameFirst } from '../../runs/attempt.js';
 import type { Attempt } from '../../runs/attempt.js';
 import type { Arrows, Dialect } from '../../runs/dialect.js';
-import { dialectOf, saidOf } from '../words.js';
+import { dialectOf, responseOf, retryAfterError, saidOf } from '../words.js';
 import { arrowsOf } from './arrows.js';
 
 export type Step = {
@@ -40,10 +40,10 @@ export function stepsOf(run: Attempt): readonly Step[] {
 export const endId = 'end';
 const plainly = { said: '', arrows: {}, isHit: false, isRoutine: false };
 const notThere: Arrows = { cross: 'store' };
-const marks = { hit: 'the fault', again: 'retry', rival: 'came first' };
+const marks = { hit: 'injected fault', again: 'retry', rival: 'applied first' };
 
 function endOf({ code, isHung }: Attempt): string {
-  return isHung ? 'the command did not end, and was stopped' : `the command exited with ${code}`;
+  return isHung ? 'the command hung and was killed' : `the command exited with ${code}`;
 }
 
 function requestsOf(run: Attempt): readonly Step[] {
@@ -53,7 +53,7 @@ function requestsOf(run: Attempt): readonly Step[] {
   const hit = seen[place];
   if (hit === undefined) return seen.map(stepOf);
   const isHeld = hit.failure === 'overtaken';
-  const second = seen.indexOf((isHeld ? cameFirst : retryOf)(hit, run) as Seen);
+  const second = seen.indexOf((isHeld ? cameFirst : retryAfterError)(hit, run) as Seen);
   const steps = seen.map((one, i): Step => {
     if (i === place) return { ...stepOf(one), mark: marks.hit };
     return i === second
@@ -73,8 +73,8 @@ function goingOn(held: Seen, at: number): Step {
     ...plainly,
     at,
     client,
-    text: `${text} goes on`,
-    said: held.answer ?? 'no response',
+    text: `${text} is released`,
+    said: responseOf(held) ?? 'no response',
     arrows,
   };
 }
@@ -86,7 +86,7 @@ function stepIn(seen: Seen, dialect: Dialect): Step {
     at,
     id: `${name}#${count}`,
     text,
-    said: isDelivered ? '' : failure === 'overtaken' ? 'held back' : saidOf(seen, dialect),
+    said: isDelivered ? '' : failure === 'overtaken' ? 'delayed' : saidOf(seen, dialect),
     client,
     arrows: arrowsOf(seen, dialect),
     isHit: failure !== undefined,

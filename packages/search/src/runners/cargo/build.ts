@@ -70,7 +70,7 @@ export async function buildBinaries(command: Command, bench: Workbench): Promise
     binaries.push(readStart(join(starts, String(n)), artifacts, before));
   }
   if (binaries.length === 0 && artifacts.some(({ profile }) => profile.test)) {
-    throw new CannotList("Cargo's configuration has a runner, so another program starts the tests");
+    throw new CannotList("Cargo is configured with a runner, so another program starts the tests");
   }
   return binaries;
 }
@@ -83,10 +83,10 @@ function readStart(
   const [cwd = '', path = '', ...args] = wordsIn(`${record}.words`);
   const after = environmentIn(`${record}.env`);
   const artifact = artifacts.find(({ executable }) => executable === path);
-  if (artifact === undefined) throw new CannotList(`Cargo did not say which target ${path} is`);
+  if (artifact === undefined) throw new CannotList(`Cargo did not report which target ${path} belongs to`);
   const root = dirname(artifact.manifest_path);
   const name = `${after.get('CARGO_PKG_NAME') ?? ''}/${relative(root, artifact.target.src_path)}`;
-  if (hasOwnHarness(artifact)) throw new CannotList(`${name} has a test harness of its own`);
+  if (hasOwnHarness(artifact)) throw new CannotList(`${name} uses a custom test harness`);
 
   const env: Record<string, string> = {};
   const prepend: Record<string, string> = {};
@@ -106,10 +106,10 @@ function hasOwnHarness({ manifest_path, target }: Artifact): boolean {
     kind === undefined
       ? table.startsWith('[lib]')
       : table.startsWith(`[[${kind}]]`) &&
-        /^\s*name\s*=\s*["'](.+?)["']/m.exec(table)?.[1] === target.name;
+        /^[ \t]*name\s*=\s*["'](.+?)["']/m.exec(table)?.[1] === target.name;
   return readFileSync(manifest_path, 'utf8')
-    .split(/^\s*(?=\[)/m)
-    .some((table) => isOfTarget(table) && /^\s*harness\s*=\s*false/m.test(table));
+    .split(/^[ \t]*(?=\[)/m)
+    .some((table) => isOfTarget(table) && /^[ \t]*harness\s*=\s*false/m.test(table));
 }
 
 /** The lock file is at the root of the workspace. */

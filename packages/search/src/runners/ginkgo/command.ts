@@ -79,14 +79,14 @@ export function parseCommand(command: readonly string[]): Command {
     const [, name = '', attached] = /^--?([^=]*)(?:=(.*))?$/s.exec(rest.shift() ?? '') ?? [];
     const flag = flags.get(name);
     if (flag === undefined) {
-      throw new CannotList(`ginkgo's flag --${name} cannot be applied to a run of one spec`);
+      throw new CannotList(`ginkgo's flag --${name} cannot be used when running a single spec`);
     }
     const value = attached ?? (flag.takesValue ? rest.shift() : 'true');
     if (value === undefined) throw new CannotList(`ginkgo's flag --${name} needs a value`);
     given.push({ use: flag.use, name, value });
   }
   const late = rest.find((word) => word.startsWith('-'));
-  if (late !== undefined) throw new CannotList(`ginkgo takes ${late} only before the packages`);
+  if (late !== undefined) throw new CannotList(`ginkgo accepts ${late} only before the packages`);
 
   const wordsFor = (use: Use, prefix: string): string[] =>
     given.filter((flag) => flag.use === use).map(({ name, value }) => `${prefix}${name}=${value}`);

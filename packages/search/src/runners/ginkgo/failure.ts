@@ -84,7 +84,7 @@ function announcedFailure(lines: readonly string[], source: Source): TestFailure
   const [, nodeType, file, line] =
     announcement.exec(lines.find((one) => announcement.test(one)) ?? '') ?? [];
   if (file === undefined) return undefined;
-  const message = `an assertion failed in [${nodeType}], and the process ended before Ginkgo printed its message`;
+  const message = `an assertion failed in [${nodeType}], and the process exited before Ginkgo printed its message`;
   return {
     kind: 'assertion',
     message,

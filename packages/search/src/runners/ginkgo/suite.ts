@@ -160,7 +160,7 @@ function refusal(entry: string, exit: Exit): CannotList {
     return isUsage ? new CannotList(message) : new CannotListSuite(message);
   }
   return new CannotListSuite(
-    `${entry} gives RunSpecs a configuration that overrides -ginkgo.focus or -ginkgo.json-report`,
+    `${entry} calls RunSpecs with a configuration that overrides -ginkgo.focus or -ginkgo.json-report`,
   );
 }
 

@@ -46,7 +46,7 @@ async function precompiled(
   bench: Workbench,
 ): Promise<TestBinary> {
   const name = relative(bench.cwd, path);
-  if (!(await hasGinkgo(path))) throw new CannotList(`${name} has no suite of Ginkgo 2`);
+  if (!(await hasGinkgo(path))) throw new CannotList(`${name} contains no Ginkgo 2 suite`);
   const binary = await listBinary([path, ...suiteArgs], within(directory, bench));
   return { ...binary, name, directory, start: { cwd: directory, env: { PWD: directory } } };
 }

@@ -15,7 +15,7 @@ export const goRunner: Runner = {
   recognizes: (command, { cwd }) => isGoTest(command) || isTestBinary(command, cwd),
   async list(command, bench) {
     if (/(?:^|\s)--?exec=/.test(bench.env['GOFLAGS'] ?? '')) {
-      throw new CannotList('GOFLAGS has -exec, so another program starts the tests');
+      throw new CannotList('GOFLAGS contains -exec, so another program starts the tests');
     }
     const binaries = isGoTest(command)
       ? await buildBinaries(command, bench)

@@ -66,7 +66,7 @@ function alternativesOf(filter: string): Level[][] {
 /** Refuses the syntax that JavaScript would read differently. */
 function levelOf(source: string): Level {
   const refusal = new CannotList(
-    `the filter ${source} is invalid, or has syntax that only Go knows`,
+    `the filter ${source} is invalid, or uses Go-specific regular expression syntax`,
   );
   if (/\\[pPQ]|\\x\{|\[:\^?\w+:\]/.test(source)) throw refusal;
   const translated = source

@@ -34,7 +34,7 @@ export function parseFlags(args: readonly string[]): Flags {
   }
   const mode = otherModes.find((name) => values.get(name));
   if (mode !== undefined)
-    throw new CannotList(`with -${mode}, the command does not just run tests`);
+    throw new CannotList(`with -${mode}, the command is not a plain test run`);
   const skip = values.get('skip') ?? '';
   // Each value of -cpu is another run of every test.
   const [cpu = ''] = (values.get('cpu') ?? '').split(',');

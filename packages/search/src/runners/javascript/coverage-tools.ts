@@ -39,7 +39,7 @@ function requiredBy(path: string): readonly string[] {
   try {
     return required(JSON.parse(text));
   } catch {
-    throw new CannotList(`nyc preloads modules that are named in ${path}, which is not JSON`);
+    throw new CannotList(`cannot read the modules that nyc preloads, because ${path} is not JSON`);
   }
 }
 

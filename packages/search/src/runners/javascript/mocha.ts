@@ -27,7 +27,7 @@ export const mocha: Runner = {
     const { major, modes = [] } = runner;
     const flags = modes.map((mode) => `--no-${mode}`);
     if (modes.includes('watch') && major < 6) {
-      throw new CannotList(`mocha.opts has --watch, which mocha ${major} cannot turn off`);
+      throw new CannotList(`mocha.opts contains --watch, which mocha ${major} cannot turn off`);
     }
     if (flags.length > 0) listing = await runListing(words(flags), bench);
     if (listing.events.at(-1)?.type !== 'ended') throw listingFailed('mocha', listing.exit);

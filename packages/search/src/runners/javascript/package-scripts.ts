@@ -43,7 +43,7 @@ export function behindPackageScript(runners: readonly Runner[]): Runner {
       const inner = benchOf(step, bench);
       const runner = runners.find((one) => one.recognizes(words, inner));
       if (runner === undefined)
-        throw new CannotList(`"${words.join(' ')}" is no known test runner`);
+        throw new CannotList(`"${words.join(' ')}" is not a supported test runner`);
       return (await runner.list(words, inner)).map((test) => testIn(step, test, bench.cwd));
     },
   };
@@ -51,7 +51,7 @@ export function behindPackageScript(runners: readonly Runner[]): Runner {
 
 function onlyRunnerIn(steps: readonly Step[], bench: Workbench): Step {
   const [step, second] = steps.filter((one) => one.isRunner);
-  if (step === undefined) throw new CannotList('the script starts no known test runner');
+  if (step === undefined) throw new CannotList('the script does not start a supported test runner');
   const text = step.words.join(' ');
   if (second !== undefined) {
     throw new CannotList(
@@ -59,7 +59,7 @@ function onlyRunnerIn(steps: readonly Step[], bench: Workbench): Step {
     );
   }
   if (step.obscuredBy !== undefined) {
-    throw new CannotList(`the script changes its shell with "${step.obscuredBy}" before the tests`);
+    throw new CannotList(`the script changes the state of its shell with "${step.obscuredBy}" before the tests`);
   }
   // Arguments are expanded once, while the variables of the cluster differ from run to run.
   const variable = step.words

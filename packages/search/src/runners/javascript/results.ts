@@ -22,7 +22,7 @@ export function resultOf(events: readonly Event[], exit: Exit, place: Place): Te
 function death(events: readonly Event[], exit: Exit): Failed | undefined {
   const last = events.findLast((event) => event.type === 'running');
   if (last === undefined || events.some((event) => event.type === 'ended')) return undefined;
-  const message = `the process exited with ${exit.code} before the test had ended`;
+  const message = `the process exited with ${exit.code} before the test finished`;
   return { type: 'failed', kind: 'crash', message, stack: '', phase: last.phase };
 }
 

@@ -24,7 +24,7 @@ export function splitScript(script: string, owner: string): readonly (readonly s
   const commands: string[][] = [[]];
   for (const [, , and, text, other] of script.trim().matchAll(token)) {
     if (other !== undefined) {
-      throw new CannotList(`${owner} has ${constructs[other] ?? `an unmatched ${other}`}`);
+      throw new CannotList(`${owner} contains ${constructs[other] ?? `an unmatched ${other}`}`);
     }
     if (text?.startsWith('#') === true) break;
     if (and !== undefined) commands.push([]);

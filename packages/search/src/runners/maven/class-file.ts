@@ -62,7 +62,7 @@ function parseClassFile(bytes: Buffer): ClassFile {
     if (tag === utf8Tag) texts.set(index, take(u2()).toString());
     else if (tag === classTag) classes.set(index, u2());
     else if (size === undefined)
-      throw new CannotList(`a class file has the unknown constant ${tag}`);
+      throw new CannotList(`a class file contains the unknown constant pool tag ${tag}`);
     else index += take(size).length === 8 ? 1 : 0;
   }
   const text = (index = u2()): string => texts.get(index) ?? '';

@@ -13,11 +13,11 @@ export function addressOf(member: string): Address {
       port: Number(url.port || 80),
     };
   }
-  const why = url?.protocol === 'https:' ? 'it speaks TLS' : 'it is no URL';
-  const remedy = 'give the client URL of a member, such as http://127.0.0.1:2379';
+  const why = url?.protocol === 'https:' ? 'TLS to members is not supported' : 'it is not an http URL';
+  const remedy = 'use the client URL of a member, such as http://127.0.0.1:2379';
   throw new WitnessError(
     'E_WITNESS_MEMBER',
-    `the witness cannot stand before ${member}: ${why}; ${remedy}`,
+    `the fault-injection proxy cannot forward to ${member}: ${why}; ${remedy}`,
     { details: { member } },
   );
 }

@@ -93,10 +93,10 @@ export class EtcdRun extends Run {
     }
     if (kind === 'renewal-lost' && sort !== 'renewal') return 'a lease renewal';
     if (kind === 'watch-ended' && sort !== 'watch' && sort !== 'event') {
-      return 'a watch, or an event of one';
+      return 'a watch or a watch event';
     }
     if (kind === 'watch-compacted' && (sort !== 'event' || isV2 === true)) {
-      return 'an event of a v3 watch';
+      return 'a v3 watch event';
     }
     return undefined;
   }

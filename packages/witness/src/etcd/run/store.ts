@@ -78,7 +78,7 @@ export class Store {
       if (answer.status === 200) return readJson(rpc.response, answer.text);
       throw new Error(`${name} at ${member}: ${answer.status} ${answer.text.trim()}`);
     }
-    throw new Error(`${name}: no member answers: ${problems.join(', ')}`);
+    throw new Error(`${name}: no member responded: ${problems.join(', ')}`);
   }
 }
 

@@ -92,7 +92,7 @@ export class ApiServer {
     await text(answer);
     if (answer.statusCode !== 200) {
       throw new Error(
-        `its object could not be changed: ${answer.statusCode} ${answer.statusMessage}`,
+        `Corral could not modify the object to cause a conflict: ${answer.statusCode} ${answer.statusMessage}`,
       );
     }
   }

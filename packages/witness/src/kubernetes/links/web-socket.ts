@@ -155,6 +155,6 @@ function accept({ request, head }: Upgrade, protocol: string | undefined): WebSo
 
 /** With a code, as errors of connections have it: it is no bug of the proxy. */
 function broken(cause?: unknown): Error {
-  const error = new Error("the API server's WebSocket broke", { cause });
+  const error = new Error("the WebSocket connection to the API server failed", { cause });
   return Object.assign(error, { code: 'ECONNRESET' });
 }

@@ -162,7 +162,7 @@ export class KubernetesRun extends Run {
   protected needs(kind: FailureKind, { sort }: Entry, { asked }: Question): string | undefined {
     if (kind === 'conflict') {
       const isOfOne = sort === 'write' && asked.name !== undefined;
-      return isOfOne ? undefined : 'a write of an object with a name';
+      return isOfOne ? undefined : 'a write to a named object';
     }
     if (kind === 'stale-cache') {
       if (sort !== 'write') return 'a write';
@@ -173,7 +173,7 @@ export class KubernetesRun extends Run {
       return undefined;
     const isOfEvent = kind === 'watch-ended' || kind === 'watch-expired';
     if (isOfEvent === (sort === 'event')) return undefined;
-    return isOfEvent ? 'an event of a watch' : 'a request, and no event';
+    return isOfEvent ? 'a watch event' : 'a request, not a watch event';
   }
 
   protected prepare(kind: FailureKind, _: Entry, question: Question): Promise<unknown> | undefined {

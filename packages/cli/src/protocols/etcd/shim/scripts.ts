@@ -43,7 +43,7 @@ unset NODE_OPTIONS NODE_V8_COVERAGE CORRAL_ETCD_SHIM
 if ${mkfifo} ${fifo} && exec ${lifeDescriptor}<>${fifo} && corral_answer=$(${lineOf([process.execPath, asker])} $$ "$@"); then
   eval "$corral_answer"
 fi
-echo 'corral: this etcd cannot reach the corral that runs the tests, so no fault is injected into its requests' >&2
+echo 'corral: this etcd cannot reach the corral process that runs the tests, so no faults are injected into its requests' >&2
 exec ${lineOf(server)} "$@"
 `;
   writeFileSync(join(directory, 'etcd'), script, { mode: 0o700 });

@@ -140,7 +140,7 @@ export class EtcdShim {
     for (const port of clientPortsOf(settings)) this.#options.proxy?.yieldPort(port);
     const moved = await wildcardsMoved(settings);
     const notes = Object.entries(moved).map(
-      ([name, urls]) => `--${name} is ${urls}, since the port is in use at another address`,
+      ([name, urls]) => `changed --${name} to ${urls}, because the port is in use on another address`,
     );
     const behind = await this.#putBehindProxy(server, settings, moved).catch((error: unknown) => {
       notes.push(...this.#unproxied(error));
@@ -189,7 +189,7 @@ export class EtcdShim {
   /** Suites often discard the output of their etcd, so Corral says it too, once. */
   #unproxied(why: unknown): readonly string[] {
     if (this.#options.proxy === undefined) return [];
-    const note = `the tests' own etcd runs without fault injection: ${errorMessage(why)}`;
+    const note = `the etcd that the tests started runs without fault injection: ${errorMessage(why)}`;
     if (!this.#hasWarned) tell(this.#options.context, `corral: ${note}\n`);
     this.#hasWarned = true;
     return [note];

@@ -1,0 +1,30 @@
+// The options of `corral try` that have two names, and the usage error of --only.
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { wishesOf } from '../../src/commands/try/wishes.js';
+import type { Context } from '../../src/context/context.js';
+import { inProcess, newHome } from '../run.js';
+
+const home = newHome(afterAll);
+
+it.each([
+  { runTimeout: '45s', html: 'a.html' },
+  { limit: '45s', page: 'a.html' },
+])('%j sets the timeout and the HTML report', (flags) => {
+  const wishes = wishesOf({ only: [], ...flags }, { folder: home } as Context);
+
+  expect(wishes).toMatchObject({ limitMs: 45_000, pagePath: join(home, 'a.html') });
+});
+
+it.each([
+  ['--run-timeout', 'soon', /--run-timeout\W+soon/],
+  ['--limit', 'soon', /--limit\W+soon/],
+  ['--html', '.', /--html \.: not a regular file/],
+  ['--page', '.', /--page \.: not a regular file/],
+  ['--only', 'refused', /Append\s+-twice/],
+])('%s %s is a usage error that names the option as it was typed', async (option, value, error) => {
+  const { code, stderr } = await inProcess(['try', option, value, '--', 'true'], { home });
+
+  expect(stderr).toMatch(error);
+  expect(code).toBe(2);
+});
