@@ -70,3 +70,9 @@ it.each([
 ])('asks for a new server with %s', (word) => {
   expect(keyOf([word])).toBeUndefined();
 });
+
+it('asks for a new server instead of comparing a file above 16 MiB', () => {
+  const tokens = 'a'.repeat(16 * 2 ** 20 + 1);
+
+  expect(keyOf(['--token-auth-file=tokens'], { tokens })?.length).toBeUndefined();
+});

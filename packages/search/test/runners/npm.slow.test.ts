@@ -83,7 +83,7 @@ describe('a runner behind a package script', () => {
   });
 
   it.each([
-    ['mocha | tee log', 'the script "test" has a pipe'],
+    ['mocha | tee log', 'the script "test" contains a pipe'],
     ['node server.js & mocha', 'a background job'],
     ['mocha || true', 'an alternative'],
     ['mocha && node --test', 'two test runners'],

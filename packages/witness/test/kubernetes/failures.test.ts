@@ -319,3 +319,14 @@ it('a WebSocket passes, with its user', async () => {
 
   expect(await text(socket)).toBe('ann hello');
 });
+
+it('responds with 413 to a request body above 64 MiB, and does not forward it', async () => {
+  const sent = request(url, { method: 'POST', ca: users.authority, agent: false });
+  sent.on('error', () => undefined).write(Buffer.alloc(64 * 2 ** 20 + 1));
+  sent.end();
+
+  const [response] = (await once(sent, 'response')) as [IncomingMessage];
+
+  expect([response.statusCode, heard]).toEqual([413, []]);
+  expect(await text(response)).toContain('larger than the limit of 64 MiB');
+});

@@ -1,0 +1,35 @@
+// Limits on what the tests hand to Corral.
+import { truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { settingsOf } from '../../src/protocols/etcd/shim/settings.js';
+import { runCommandUnderTest } from '../../src/temporary-cluster/command-run.js';
+import { newHome } from '../run.js';
+
+const home = newHome(afterAll);
+
+it('does not parse an etcd configuration file above 1 MiB', () => {
+  writeFileSync(join(home, 'etcd.yml'), '');
+  truncateSync(join(home, 'etcd.yml'), 2 ** 20 + 1);
+
+  expect(() => settingsOf({ words: ['--config-file=etcd.yml'], variables: {}, cwd: home })).toThrow(
+    'cannot read etcd.yml: larger than the limit of 1 MiB',
+  );
+});
+
+it('stops a listing whose output has grown above 256 MiB', async () => {
+  const stdoutFile = join(home, 'stdout');
+  // A sparse file stands in for the output.
+  const script = "fs.ftruncateSync(1, 2 ** 28 + 1); setInterval(() => {}, 1000)";
+
+  const { code, isHung, output } = await runCommandUnderTest([process.execPath, '-e', script], {
+    cwd: home,
+    env: process.env,
+    stdoutFile,
+    limitMs: 10_000,
+    signal: new AbortController().signal,
+  });
+
+  expect([code > 128, isHung]).toEqual([true, false]);
+  expect(output.at(-1)?.text).toContain('larger than the limit of 256 MiB');
+});
