@@ -4,6 +4,7 @@
 export { searchWhole } from './whole-search.js';
 export type { Attempt, Said } from './runs/attempt.js';
 export type { Shard } from './plan/shard.js';
+export { outputBytesMax } from './runners/files.js';
 export { templateRunner } from './runners/template.js';
 export type { Inspector, Invocation } from './runners/runner.js';
 export type { RunOptions, Stage, UsualPort } from './runs/stage.js';

@@ -1,8 +1,9 @@
 // Runs the command under test, with a time limit, and keeps the end of its output.
 import { spawn } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
+import { closeSync, openSync, statSync } from 'node:fs';
 import { constants } from 'node:os';
-import { startableWords, systemClock } from '@corral/kit';
+import { startableWords, systemClock, TooLargeError } from '@corral/kit';
+import { outputBytesMax } from '@corral/search';
 import { letGo, programError } from '@corral/cluster';
 import type { Attempt, Inspector } from '@corral/search';
 import { RecordedOutput } from './recorded-output.js';
@@ -15,6 +16,7 @@ const linesMax = 2_000;
 const endedByUs = 128 + constants.signals.SIGTERM;
 /** Time to end in order, for one that took too long or was called off. */
 const graceMs = 2_000;
+const sizeCheckMs = 100;
 
 /** All that it has started ends with it. Throws ClusterError E_PROGRAM_MISSING or E_PROGRAM_UNFIT. */
 export async function runCommandUnderTest(
@@ -67,6 +69,17 @@ export async function runCommandUnderTest(
     late.isHung = true;
     stop();
   });
+  // A listing that never ends would fill the disk.
+  const sizeCheck =
+    stdoutFile === undefined
+      ? undefined
+      : systemClock.every(sizeCheckMs, () => {
+          if ((statSync(stdoutFile, { throwIfNoEntry: false })?.size ?? 0) <= outputBytesMax) return;
+          sizeCheck?.cancel();
+          const why = new TooLargeError(outputBytesMax).message;
+          recorded.ends.stderr.write(`\ncorral: killed ${file}, because its output is ${why}\n`);
+          end('SIGKILL');
+        });
   signal.addEventListener('abort', stop, { once: true });
   // It may have been called off while the store was emptied.
   if (signal.aborted) stop();
@@ -83,6 +96,7 @@ export async function runCommandUnderTest(
     });
   }).finally(() => {
     limit.cancel();
+    sizeCheck?.cancel();
     signal.removeEventListener('abort', stop);
   });
   recorded.finish();

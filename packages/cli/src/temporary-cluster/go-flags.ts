@@ -1,7 +1,9 @@
 // GOFLAGS for the command. `go test` repeats a cached result while its variables are the same, unless it has -count.
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readLimitedSync } from '@corral/kit';
 import type { Environment } from '../context/proxies.js';
+
+const fileBytesMax = 1024 * 1024;
 
 /** The variable hides what `go env -w` has stored, so it has to repeat that. */
 export function goFlagsIn(given: Environment): string {
@@ -17,7 +19,7 @@ function storedFlags({ GOENV, HOME = '', XDG_CONFIG_HOME }: Environment): string
       ? join(HOME, 'Library', 'Application Support')
       : XDG_CONFIG_HOME || join(HOME, '.config');
   try {
-    const text = readFileSync(GOENV || join(configuration, 'go', 'env'), 'utf8');
+    const text = readLimitedSync(GOENV || join(configuration, 'go', 'env'), fileBytesMax).toString();
     return [...text.matchAll(/^GOFLAGS=(.*)$/gm)].at(-1)?.[1] ?? '';
   } catch {
     return '';

@@ -1,7 +1,7 @@
 // Whether a kept API server can serve a start, and which starts can share one.
-import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Recipe } from '../kept/kept-server.js';
+import { readFlagFile } from './flag-files.js';
 import { flagsOf, valueOf } from './flags.js';
 import type { Flag } from './flags.js';
 import type { Question } from './messages.js';
@@ -34,7 +34,7 @@ export function recipeOf({ words, cwd, variables }: Question): Recipe | undefine
       .toSorted((a, b) => a.name.localeCompare(b.name))
       .map(({ name, value }) => {
         const isFile = inputFiles.test(name) && value !== undefined && value !== '';
-        return { name, value, content: isFile ? readFileSync(resolve(cwd, value)) : undefined };
+        return { name, value, content: isFile ? readFlagFile(name, resolve(cwd, value)) : undefined };
       });
     const compared = flags.map((flag) =>
       isPerRun(flag) ? [flag.name] : [flag.name, flag.content?.toString('base64') ?? flag.value],

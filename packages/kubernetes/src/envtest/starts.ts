@@ -1,7 +1,6 @@
 // Decides what happens when envtest starts a program. Its API server is a real one, kept or new, on another port and on
 // our cluster; the witness has the port and the certificate that envtest chose.
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { freePort } from '@corral/witness/kubernetes';
 import type { KubernetesWitness } from '@corral/witness/kubernetes';
@@ -12,6 +11,7 @@ import type { Programs } from '../control-plane/programs.js';
 import type { Secrets } from '../control-plane/secrets.js';
 import type { KeptServer } from '../kept/kept-server.js';
 import type { Pool } from '../kept/pool.js';
+import { readFlagFile } from './flag-files.js';
 import { valueOf, without } from './flags.js';
 import type { Answer, Question } from './messages.js';
 import { recipeOf } from './recipe.js';
@@ -188,7 +188,7 @@ export class Starts {
 
 function fileOf({ words, cwd }: Question, flag: string, usual?: string): string | undefined {
   const file = valueOf(words, flag) ?? usual;
-  return file === undefined ? undefined : readFileSync(resolve(cwd, file), 'utf8');
+  return file === undefined ? undefined : readFlagFile(flag, resolve(cwd, file)).toString();
 }
 
 /** An etcd with other flags may have peers or more ports, so it starts at once. */

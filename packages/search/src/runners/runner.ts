@@ -53,7 +53,7 @@ export type Test = {
 
 export type TestRun = {
   readonly invocation: Invocation;
-  /** Never throws: the process may have crashed or been killed. */
+  /** The process may have crashed or been killed. Throws only for a report above the size limit. */
   read(exit: Exit): TestResult;
   /** Where the running process can be asked what its test is doing. */
   readonly inspector?: Inspector;

@@ -1,9 +1,12 @@
 // Any other test runner: a command of the user lists the tests, and the name of one replaces a placeholder.
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { errorMessage, readLimited } from '@corral/kit';
 import { CannotList } from './runner.js';
 import type { Runner, Test, Workbench } from './runner.js';
 
+const listBytesMax = 16 * 1024 * 1024;
+const testsMax = 100_000;
 const testPlaceholder = '{test}';
 
 const testVariable = 'CORRAL_TEST';
@@ -31,7 +34,9 @@ async function listNames(listCommand: string, bench: Workbench): Promise<readonl
   if (code !== 0) {
     throw new CannotList([`${subject} exited with ${code}`, ...lines.slice(-10)].join('\n'));
   }
-  const text = readFileSync(stdoutFile, 'utf8');
+  const text = await readLimited(stdoutFile, listBytesMax).then(String, (error: unknown) => {
+    throw new CannotList(`cannot read the output of ${subject}: ${errorMessage(error)}`);
+  });
   if (text.includes('\0')) {
     throw new CannotList(`${subject} printed NUL bytes; it must print one test per line, in UTF-8`);
   }
@@ -39,6 +44,10 @@ async function listNames(listCommand: string, bench: Workbench): Promise<readonl
   const names = new Set(text.split('\n').map((line) => line.trim()));
   names.delete('');
   if (names.size === 0) throw new CannotList(`${subject} printed no tests on stdout`);
+  if (names.size > testsMax) {
+    const limit = testsMax.toLocaleString('en-US');
+    throw new CannotList(`${subject} printed more than the limit of ${limit} tests`);
+  }
   return [...names];
 }
 

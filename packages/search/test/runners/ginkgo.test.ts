@@ -48,7 +48,7 @@ describe('the ginkgo command', () => {
       "ginkgo's flag --after-run-hook cannot be used when running a single spec",
     ],
     ['ginkgo --focus', "ginkgo's flag --focus needs a value"],
-    ['ginkgo . -v', 'ginkgo takes -v only before the packages'],
+    ['ginkgo . -v', 'ginkgo accepts -v only before the packages'],
     ['ginkgo ./missing/...', './missing/... is neither a directory nor a test binary'],
     ['ginkgo -r', './old uses Ginkgo 1'],
   ])('%s cannot be listed', async (command, reason) => {

@@ -1,8 +1,9 @@
 // Builds the test binaries with one call of the user's own `cargo test`.
 // A script stands in as the target's runner, and records how Cargo would start each binary. So a test gets the very
 // variables that Cargo sets, including those of build scripts and of `[env]` in its configuration.
-import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync } from 'node:fs';
 import { delimiter, dirname, join, relative } from 'node:path';
+import { readOutput, readProjectFile } from '../files.js';
 import { CannotList } from '../runner.js';
 import type { Invocation, Workbench } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
@@ -60,7 +61,7 @@ export async function buildBinaries(command: Command, bench: Workbench): Promise
   const isProgress = (line: string): boolean => /^ +(?:Compiling|Download(?:ing|ed)) /.test(line);
   requireSuccess('cargo test', { ...exit, lines: exit.lines.filter((line) => !isProgress(line)) });
 
-  const artifacts = readFileSync(stdoutFile, 'utf8')
+  const artifacts = readOutput(stdoutFile)
     .split('\n')
     .filter((line) => line.startsWith('{"reason":"compiler-artifact"'))
     .map((line) => JSON.parse(line) as Artifact);
@@ -107,7 +108,7 @@ function hasOwnHarness({ manifest_path, target }: Artifact): boolean {
       ? table.startsWith('[lib]')
       : table.startsWith(`[[${kind}]]`) &&
         /^[ \t]*name\s*=\s*["'](.+?)["']/m.exec(table)?.[1] === target.name;
-  return readFileSync(manifest_path, 'utf8')
+  return readProjectFile(manifest_path).toString()
     .split(/^[ \t]*(?=\[)/m)
     .some((table) => isOfTarget(table) && /^[ \t]*harness\s*=\s*false/m.test(table));
 }
@@ -120,7 +121,7 @@ function workspaceOf(root: string): string {
   return root;
 }
 
-const wordsIn = (file: string): string[] => readFileSync(file, 'utf8').split('\0').slice(0, -1);
+const wordsIn = (file: string): string[] => readOutput(file).split('\0').slice(0, -1);
 
 function environmentIn(file: string): Map<string, string> {
   return new Map(

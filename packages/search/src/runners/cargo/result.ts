@@ -1,6 +1,6 @@
 // What became of one Rust test, from the output of a binary that ran it alone.
-import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { readProjectFile } from '../files.js';
 import type { Exit, TestFailure, TestResult } from '../runner.js';
 import { placeAt } from '../toolchain.js';
 
@@ -105,7 +105,7 @@ function kindOf({ message }: Panic, code: string): TestFailure['kind'] {
 
 function codeAt(file: string, { line, column }: Panic): string {
   try {
-    const text = readFileSync(file, 'utf8').split('\n')[line - 1] ?? '';
+    const text = readProjectFile(file).toString().split('\n')[line - 1] ?? '';
     return Array.from(text)
       .slice(column - 1)
       .join('');

@@ -1,6 +1,7 @@
 // `cargo test`: each test is one run of its target's binary. Doctests are left out.
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
+import { readOutput } from '../files.js';
 import { CannotList } from '../runner.js';
 import type { Runner, Test, Workbench } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
@@ -55,5 +56,5 @@ async function namesIn(
     `listing ${binary.name}`,
     await bench.exec({ ...binary.start, words, stdoutFile }),
   );
-  return readFileSync(stdoutFile, 'utf8').match(/^.+(?=: test$)/gm) ?? [];
+  return readOutput(stdoutFile).match(/^.+(?=: test$)/gm) ?? [];
 }

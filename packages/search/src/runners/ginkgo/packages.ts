@@ -1,6 +1,7 @@
 // The packages and precompiled binaries that a `ginkgo` command runs, found as Ginkgo finds them.
-import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { readProjectFile } from '../files.js';
 import { isTestBinary } from '../go/prebuilt.js';
 import { CannotList } from '../runner.js';
 import type { Command } from './command.js';
@@ -44,7 +45,7 @@ function testFilesIn(directory: string): string[] {
 }
 
 export function testSourcesIn(directory: string): string[] {
-  return testFilesIn(directory).map((file) => readFileSync(file, 'utf8'));
+  return testFilesIn(directory).map((file) => readProjectFile(file).toString());
 }
 
 /** Undefined outside of a module. */

@@ -1,5 +1,6 @@
 // The file that Ginkgo writes with -ginkgo.json-report, as far as we read it.
-import { readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
+import { readOutput, rethrowIfTooLarge } from '../files.js';
 
 export type Location = {
   readonly FileName?: string;
@@ -53,10 +54,11 @@ export type Report = {
 /** Removes the file, which has the stacks of every probe. Undefined if it is missing or incomplete. */
 export function takeReport(file: string): Report | undefined {
   try {
-    const [report] = JSON.parse(readFileSync(file, 'utf8')) as Partial<Report>[];
+    const [report] = JSON.parse(readOutput(file)) as Partial<Report>[];
     if (report?.SuiteConfig === undefined) return undefined;
     return { ...(report as Report), SpecReports: report.SpecReports ?? [] };
-  } catch {
+  } catch (error) {
+    rethrowIfTooLarge(error);
     return undefined;
   } finally {
     rmSync(file, { force: true });

@@ -1,6 +1,7 @@
 // The `ginkgo` program. It only builds and starts test binaries, so we do that ourselves, as for `go test`.
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { readOutput } from '../files.js';
 import { buildBinaries } from '../go/build.js';
 import type { TestBinary } from '../go/build.js';
 import { listBinary } from '../go/prebuilt.js';
@@ -69,7 +70,7 @@ async function build(
     ...directories.map((directory) => dotted(root, directory)),
   ];
   requireSuccess('go list', await there.compile({ words, stdoutFile }));
-  const packages = readFileSync(stdoutFile, 'utf8').split('\n').filter(Boolean);
+  const packages = readOutput(stdoutFile).split('\n').filter(Boolean);
   if (packages.length === 0) return [];
 
   const paths = packages.map((directory) => dotted(root, directory));

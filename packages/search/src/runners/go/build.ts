@@ -1,8 +1,9 @@
 // Builds the test binaries of all packages with one call of the user's own `go test`.
 // `-exec` puts a script in the place of each binary, which keeps the binary and the arguments that Go gives it. So Go
 // itself interprets the flags, GOFLAGS and package patterns, and none of the user's code runs.
-import { existsSync, mkdtempSync, readFileSync, readdirSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
+import { readOutput, readProjectFile } from '../files.js';
 import { CannotList } from '../runner.js';
 import type { Invocation, Workbench } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
@@ -82,9 +83,9 @@ function split(
 }
 
 function readKept(kept: string, cwd: string): TestBinary {
-  const start = readFileSync(join(kept, 'start'), 'utf8').split('\0').slice(0, -1);
+  const start = readOutput(join(kept, 'start')).split('\0').slice(0, -1);
   const [directory = '', firstInPath = '', file = '', ...args] = start;
-  const main = readFileSync(join(kept, '_testmain.go'), 'utf8');
+  const main = readOutput(join(kept, '_testmain.go'));
   const files = filesByFunction(directory);
   const tests = [...main.matchAll(/^\s*\{"((?:Test|Fuzz|Example)[^"]*)", _x?test\./gm)].map(
     ([, name = '']) => ({ name, file: files.get(name) }),
@@ -109,7 +110,7 @@ function filesByFunction(directory: string): Map<string, string> {
   const files = readdirSync(directory).filter((file) => /^[^._].*_test\.go$/.test(file));
   return new Map(
     files.flatMap((file) =>
-      [...readFileSync(join(directory, file), 'utf8').matchAll(/^func ([^\s(]+)\(/gm)].map(
+      [...readProjectFile(join(directory, file)).toString().matchAll(/^func ([^\s(]+)\(/gm)].map(
         ([, name = '']) => [name, file] as const,
       ),
     ),

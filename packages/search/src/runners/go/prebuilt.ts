@@ -1,6 +1,7 @@
 // A binary that `go test -c` has built. Without its source, only the binary can list its tests.
-import { closeSync, mkdtempSync, openSync, readFileSync, readSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, readSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { readOutput } from '../files.js';
 import type { Workbench } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
 import type { TestBinary } from './build.js';
@@ -34,7 +35,7 @@ export async function listBinary(
   const words = [path, '-test.list=.', ...parseFlags(args).kept];
   const exit = await bench.exec({ words, stdoutFile });
   const lines =
-    exit.code === 127 ? [] : readFileSync(stdoutFile, 'utf8').split('\n').filter(Boolean);
+    exit.code === 127 ? [] : readOutput(stdoutFile).split('\n').filter(Boolean);
   requireSuccess(`${program} -test.list`, { ...exit, lines: [...lines, ...exit.lines] });
   // TestMain may print, too.
   const names = lines.filter((line) =>

@@ -1,7 +1,8 @@
 // nyc, c8 and istanbul in front of a runner. They are left out: they are slow, runs would share their files, and one
 // test misses any threshold. What nyc is told to preload has to be loaded all the same.
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { readProjectFile } from '../files.js';
 import { CannotList } from '../runner.js';
 import { parseProgram } from './command-line.js';
 import { findPackage } from './package-managers.js';
@@ -34,7 +35,7 @@ export function preloadsOf(words: readonly string[], cwd: string): readonly stri
 }
 
 function requiredBy(path: string): readonly string[] {
-  const text = readFileSync(path, 'utf8');
+  const text = readProjectFile(path).toString();
   if (!/\brequire['"]?\s*:/.test(text)) return [];
   try {
     return required(JSON.parse(text));

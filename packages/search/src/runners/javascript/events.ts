@@ -1,8 +1,9 @@
 // How a plugin inside a runner talks to Corral: it gets its request in a variable, and appends events to a side file.
 // Each event is written at once, so that the file is usable after the process has died.
 import { randomUUID } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readOutput, rethrowIfTooLarge } from '../files.js';
 import type { TestFailure, Workbench } from '../runner.js';
 
 export type Listed = {
@@ -59,9 +60,10 @@ export function writePlugin(bench: Workbench, name: string, source: string): str
 function readEvents(path: string): readonly Event[] {
   try {
     // What follows the last newline was cut off by the death of the process.
-    const lines = readFileSync(path, 'utf8').split('\n').slice(0, -1);
+    const lines = readOutput(path).split('\n').slice(0, -1);
     return lines.map((line) => JSON.parse(line) as Event);
-  } catch {
+  } catch (error) {
+    rethrowIfTooLarge(error);
     return [];
   }
 }

@@ -1,7 +1,7 @@
 // jest with its default test runner, jest-circus. A file that fails to load is one unit.
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readOutput, readProjectFile, rethrowIfTooLarge } from '../files.js';
 import { CannotList } from '../runner.js';
 import type { Runner, Workbench } from '../runner.js';
 import { parseProgram, withFlags, withoutFlags } from './command-line.js';
@@ -42,7 +42,7 @@ export const jest: Runner = {
 
     const listed = byFile(listedIn(events));
     const files = major < 29 ? [...new Set(listed.map(({ file }) => file))] : [];
-    if (files.some((file) => /\b(it|test)\.concurrent\b/.test(readFileSync(file, 'utf8')))) {
+    if (files.some((file) => /\b(it|test)\.concurrent\b/.test(readProjectFile(file).toString()))) {
       throw new CannotList(`jest ${major} starts concurrent tests even if they are not selected`);
     }
 
@@ -65,9 +65,10 @@ async function configurationOf(
   let shown;
   try {
     // A configuration file may have printed something before it.
-    const text = readFileSync(stdoutFile, 'utf8');
+    const text = readOutput(stdoutFile);
     shown = JSON.parse(text.slice(text.search(/^\{\n\s+"configs"/m))) as ShownConfig;
-  } catch {
+  } catch (error) {
+    rethrowIfTooLarge(error);
     throw listingFailed('jest', exit);
   }
   const other = shown.configs.find(({ testRunner }) => !testRunner.includes('jest-circus'));

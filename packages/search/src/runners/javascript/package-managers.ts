@@ -1,6 +1,7 @@
 // The command lines of npm, npx, yarn and pnpm, and the package in which they run.
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
+import { readProjectFile, rethrowIfTooLarge } from '../files.js';
 import { upwardsFrom } from './paths.js';
 
 export type Package = {
@@ -90,13 +91,14 @@ export function findPackage(directory: string): Package | undefined {
   if (root === undefined) return undefined;
   try {
     const manifest = JSON.parse(
-      readFileSync(join(root, 'package.json'), 'utf8'),
+      readProjectFile(join(root, 'package.json')).toString(),
     ) as Package['manifest'];
     const scripts = Object.entries(manifest['scripts'] ?? {}).filter(
       (entry): entry is [string, string] => typeof entry[1] === 'string',
     );
     return { root, manifest, scripts: Object.fromEntries(scripts) };
-  } catch {
+  } catch (error) {
+    rethrowIfTooLarge(error);
     // The package manager explains a broken file when the whole command runs.
     return undefined;
   }

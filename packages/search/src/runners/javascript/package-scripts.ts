@@ -1,9 +1,10 @@
 // A runner behind `npm test`, `npx` and the like. The script is resolved once, and the runner is started directly, so
 // that no run pays for npm. Steps before the runner run once, as a build. Steps after it do not run.
 import { randomUUID } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { shellWord } from '@corral/kit';
+import { readOutput } from '../files.js';
 import { CannotList } from '../runner.js';
 import type { Invocation, Runner, Test, Workbench } from '../runner.js';
 import { shownPath } from './paths.js';
@@ -101,7 +102,7 @@ async function expand(step: Step, bench: Workbench): Promise<readonly string[]> 
   if (!step.words.some(needsShell)) return step.words.map(unquote);
   const file = join(bench.scratch, `words-${randomUUID()}`);
   await build(step, `printf '%s\\0' ${step.words.join(' ')}`, bench, file);
-  return readFileSync(file, 'utf8').split('\0').slice(0, -1);
+  return readOutput(file).split('\0').slice(0, -1);
 }
 
 function benchOf(step: Step, bench: Workbench): Workbench {

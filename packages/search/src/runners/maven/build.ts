@@ -1,8 +1,9 @@
 // Compiles with the user's own command, and reads Surefire's configuration from Maven's debug log.
 // That is the configuration in effect, after parents, profiles and properties.
-import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
+import { readOutput } from '../files.js';
 import { CannotList } from '../runner.js';
 import type { Workbench } from '../runner.js';
 import { requireSuccess } from '../toolchain.js';
@@ -51,7 +52,7 @@ export async function build(command: Command, bench: Workbench): Promise<Build> 
   const words = [...wordsWith(command, properties), '-X', ...command.phases];
   const exit = await bench.compile({ words, stdoutFile });
   const log = existsSync(stdoutFile)
-    ? stripVTControlCharacters(readFileSync(stdoutFile, 'utf8'))
+    ? stripVTControlCharacters(readOutput(stdoutFile))
     : '';
   const errors = log.match(/^\[ERROR\] .*\S/gm) ?? [];
   requireSuccess(command.program, { ...exit, lines: [...errors, ...exit.lines] });

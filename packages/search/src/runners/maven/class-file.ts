@@ -1,6 +1,7 @@
 // The parts of a Java class file that show its tests (The Java Virtual Machine Specification, chapter 4).
-import { readFileSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { readProjectFile } from '../files.js';
 import { CannotList } from '../runner.js';
 
 export type Member = { readonly name: string; readonly annotations: readonly string[] };
@@ -43,7 +44,7 @@ export function classesIn(directory: string): Classes {
     readdirSync(directory, { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.class'))
       .sort()
-      .map((file) => parseClassFile(readFileSync(join(directory, file))))
+      .map((file) => parseClassFile(readProjectFile(join(directory, file))))
       .map((one) => [one.name, one]),
   );
 }

@@ -1,6 +1,7 @@
 // Surefire's XML reports.
-import { readFileSync, readdirSync, rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { readOutput, rethrowIfTooLarge } from '../files.js';
 
 export type Problem = {
   readonly isAssertion: boolean;
@@ -34,11 +35,16 @@ export function takeReports(directory: string, runName: string): Case[] {
       .filter(isOfRun)
       .sort()
       .flatMap((file) => {
-        const xml = file.endsWith('.xml') ? readFileSync(join(directory, file), 'utf8') : '';
-        rmSync(join(directory, file), { force: true });
-        return casesIn(xml.replaceAll(`(${runName})`, ''));
+        const path = join(directory, file);
+        try {
+          const xml = file.endsWith('.xml') ? readOutput(path) : '';
+          return casesIn(xml.replaceAll(`(${runName})`, ''));
+        } finally {
+          rmSync(path, { force: true });
+        }
       });
-  } catch {
+  } catch (error) {
+    rethrowIfTooLarge(error);
     // Maven ended before it wrote a report.
     return [];
   }

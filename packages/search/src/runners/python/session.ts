@@ -1,6 +1,7 @@
 // One process of a Python runner: the request that it reads, and the events that it writes.
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readOutput, rethrowIfTooLarge } from '../files.js';
 import { CannotList } from '../runner.js';
 import type { Exit, TestFailure } from '../runner.js';
 
@@ -37,9 +38,10 @@ export function newSession(scratch: string, selector?: unknown): Session {
 function readEvents(file: string): readonly Event[] {
   try {
     // A killed process may leave an unfinished last line.
-    const lines = readFileSync(file, 'utf8').split('\n').slice(0, -1);
+    const lines = readOutput(file).split('\n').slice(0, -1);
     return lines.map((line) => JSON.parse(line) as Event);
-  } catch {
+  } catch (error) {
+    rethrowIfTooLarge(error);
     return [];
   }
 }

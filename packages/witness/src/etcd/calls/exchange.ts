@@ -2,6 +2,7 @@
 import type { Failure } from '@corral/etcd3';
 import type { Verdict } from '../../run/run.js';
 import type { Caller } from '../run/caller.js';
+import { BoundedBody } from './bounded-body.js';
 
 /** Gets each part of the bodies just before it is passed on; a verdict says what is to happen instead. */
 export interface Exchange {
@@ -18,14 +19,18 @@ export type RequestLine = Caller & { readonly method: string; readonly url: URL 
 
 /** Puts text together that comes in pieces, and gives its lines when they are whole. */
 export class Lines {
-  #begun: Buffer[] = [];
+  readonly #begun = new BoundedBody();
 
   read(piece: Buffer, isLast: boolean): readonly string[] {
-    this.#begun.push(piece);
-    if (!isLast && !piece.includes(10)) return [];
-    const lines = Buffer.concat(this.#begun).toString().split('\n');
-    const rest = isLast ? '' : (lines.pop() ?? '');
-    this.#begun = rest === '' ? [] : [Buffer.from(rest)];
+    const lines: string[] = [];
+    let from = 0;
+    for (let end = piece.indexOf(10); end !== -1; end = piece.indexOf(10, from)) {
+      this.#begun.push(piece.subarray(from, end));
+      lines.push(this.#begun.take() ?? '');
+      from = end + 1;
+    }
+    if (from < piece.length) this.#begun.push(piece.subarray(from));
+    if (isLast) lines.push(this.#begun.take() ?? '');
     return lines.filter((line) => line.trim() !== '');
   }
 }

@@ -6,9 +6,10 @@ import {
   writeJsonFailure,
   writeJsonStreamFailure,
 } from '@corral/etcd3';
-import type { JsonMessages, Member, MessageType, RpcName } from '@corral/etcd3';
+import type { Member, MessageType, RpcName } from '@corral/etcd3';
 import type { Verdict } from '../../run/run.js';
 import type { EtcdRun } from '../run/run.js';
+import { BoundedBody, BoundedStream } from './bounded-body.js';
 import { callOf } from './call.js';
 import type { Call } from './call.js';
 import type { Disguise } from './disguise.js';
@@ -26,9 +27,9 @@ export class GatewayExchange implements Exchange {
   readonly #request: Type;
   readonly #response: Type;
   readonly #isStream: boolean;
-  readonly #requests: JsonMessages<object>;
+  readonly #requests: BoundedStream<object>;
   readonly #lines = new Lines();
-  readonly #answer: Buffer[] = [];
+  readonly #answer = new BoundedBody();
   /** Of the request. */
   #bytes = 0;
 
@@ -36,7 +37,7 @@ export class GatewayExchange implements Exchange {
     const { request, response, streams } = rpcs[name];
     this.#call = callOf(name, run, line);
     this.#request = request;
-    this.#requests = readJsonMessages(this.#request);
+    this.#requests = new BoundedStream(readJsonMessages(this.#request).push);
     this.#response = response;
     this.#isStream = streams !== 'none';
     if (disguise.isNone || !tellsMembers(name)) return;
@@ -52,7 +53,7 @@ export class GatewayExchange implements Exchange {
   request(body: Buffer, isLast: boolean): Verdict | undefined {
     let verdict: Verdict | undefined;
     this.#bytes += body.length;
-    const messages = [...(readable(() => this.#requests.push(body)) ?? [])];
+    const messages = [...(readable(() => this.#requests.read(body)) ?? [])];
     // An empty body is a message of zeros.
     const isEmpty = isLast && this.#bytes === 0;
     if (isEmpty) messages.push(readJson(this.#request, ''));
@@ -66,7 +67,11 @@ export class GatewayExchange implements Exchange {
     if (this.#isStream && status === 200) return this.#results(body, isLast);
     this.#answer.push(body);
     if (!isLast) return undefined;
-    const text = Buffer.concat(this.#answer).toString();
+    const text = this.#answer.take();
+    if (text === undefined) {
+      this.#call.ended(0, '');
+      return undefined;
+    }
     if (status === 200) {
       const message = readable(() => readJson(this.#response, text));
       return message && this.#call.response(message);

@@ -8,6 +8,7 @@ import type { Verdict } from '../../run/run.js';
 import type { EtcdRun } from '../run/run.js';
 import { conditionUnmet } from '../names/seen.js';
 import type { Sort } from '../../names/seen.js';
+import { BoundedBody } from './bounded-body.js';
 import { Lines } from './exchange.js';
 import type { Exchange, RequestLine } from './exchange.js';
 import { readable } from '../../machine/readable.js';
@@ -29,7 +30,7 @@ export class V2Exchange implements Exchange {
   readonly #line: RequestLine;
   readonly #run: EtcdRun;
   readonly #key: string;
-  readonly #body: Buffer[] = [];
+  readonly #body = new BoundedBody();
   readonly #lines = new Lines();
   #entry: Entry | undefined;
   #isWatch = false;
@@ -45,8 +46,9 @@ export class V2Exchange implements Exchange {
     // Events are named by the request that has asked for them.
     if (this.#run.isIdle && searchParams.get('wait') !== 'true') return undefined;
     this.#body.push(body);
-    if (!isLast) return undefined;
-    const form = new URLSearchParams(Buffer.concat(this.#body).toString());
+    const text = isLast ? this.#body.take() : undefined;
+    if (text === undefined) return undefined;
+    const form = new URLSearchParams(text);
     const words = new URLSearchParams([...searchParams, ...form]);
     const { method } = this.#line;
     this.#isWatch = method === 'GET' && words.get('wait') === 'true';

@@ -2,6 +2,7 @@
 import { rpcs } from '@corral/etcd3';
 import type { RpcName } from '@corral/etcd3';
 import { Messages } from '@corral/grpc/messages';
+import { BoundedStream } from '../calls/bounded-body.js';
 import type { Call } from '../calls/call.js';
 import { readable } from '../../machine/readable.js';
 import { unpacked } from '../calls/unpacked.js';
@@ -22,8 +23,8 @@ export class GrpcStream {
   /** The client sends nothing more. */
   isHalfClosed = false;
   readonly #call: Call;
-  readonly #sent = new Messages(unpacked);
-  readonly #received = new Messages(unpacked);
+  readonly #sent = messageStream();
+  readonly #received = messageStream();
 
   constructor(id: number, name: RpcName, call: Call, contentType: string) {
     this.id = id;
@@ -47,6 +48,11 @@ export class GrpcStream {
   ended(code: number | undefined, message = ''): void {
     this.#call.ended(code, message);
   }
+}
+
+function messageStream(): BoundedStream<Buffer> {
+  const messages = new Messages(unpacked);
+  return new BoundedStream((piece) => messages.read(piece));
 }
 
 function judge(

@@ -9,6 +9,7 @@ import {
   headerFrames,
   writeStreamId,
 } from '@corral/grpc/http2';
+import { TooLargeError } from '@corral/kit';
 
 /** The greatest table that a side may use for the blocks that we read: the size at the start of a connection. */
 export const tableBytesMax = 4_096;
@@ -26,6 +27,7 @@ type Begun = {
   readonly endsStream: boolean;
   readonly frames: Buffer[];
   readonly parts: Buffer[];
+  bytes: number;
 };
 
 export class HeaderBlocks {
@@ -38,7 +40,9 @@ export class HeaderBlocks {
   /** Takes HEADERS or CONTINUATION, and its part of the block. The last part gives the block. */
   read(id: number, flags: number, frame: Buffer, part: Buffer): Block | undefined {
     const endsStream = (flags & frameFlag.endStream) !== 0;
-    const begun = (this.#begun ??= { id, endsStream, frames: [], parts: [] });
+    const begun = (this.#begun ??= { id, endsStream, frames: [], parts: [], bytes: 0 });
+    begun.bytes += frame.length;
+    if (begun.bytes > listBytesMax) throw new TooLargeError(listBytesMax);
     begun.frames.push(frame);
     begun.parts.push(part);
     if ((flags & frameFlag.endHeaders) === 0) return undefined;

@@ -1,5 +1,6 @@
 // Finds the heads, bodies and ends of messages in one direction of a connection of HTTP/1.1 (RFC 9112), whose bytes
 // then pass as they came.
+import { TooLargeError } from '@corral/kit';
 
 export type Head = {
   /** Request line or status line. */
@@ -123,6 +124,7 @@ class Chunks {
       const lineEnd = bytes.indexOf(lineFeed, at) + 1;
       const end = lineEnd === 0 ? bytes.length : lineEnd;
       this.#line += bytes.toString('latin1', at, end);
+      if (this.#line.length > headBytesMax) throw new TooLargeError(headBytesMax);
       at = end;
       if (lineEnd === 0) break;
       isLast = this.#take(this.#line.trim());

@@ -17,6 +17,7 @@ import {
   withoutPadding,
   writeStreamId,
 } from '@corral/grpc/http2';
+import { TooLargeError } from '@corral/kit';
 import { callOf } from '../calls/call.js';
 import { readable } from '../../machine/readable.js';
 import { injectedMark } from '../../names/seen.js';
@@ -114,7 +115,8 @@ export class Http2Link {
       handle();
     } catch (error) {
       // What cannot be read is no HTTP/2, and a member would end the connection, too.
-      if (!(error instanceof Error && ofPeers.has(error.name))) this.#run.broke(error);
+      const isOfPeer = error instanceof TooLargeError || (error instanceof Error && ofPeers.has(error.name));
+      if (!isOfPeer) this.#run.broke(error);
       this.#pair.destroy();
       return;
     }

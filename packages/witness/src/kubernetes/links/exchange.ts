@@ -1,7 +1,6 @@
 // One request on its way through the witness to an API server, and what a failure does to it and to its answer.
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { buffer } from 'node:stream/consumers';
-import { systemErrorCode } from '@corral/kit';
+import { TooLargeError, collectLimited, systemErrorCode } from '@corral/kit';
 import type { Entry } from '../../run/entry.js';
 import type { Verdict } from '../../run/run.js';
 import { readRequest } from '../names/requests.js';
@@ -9,9 +8,12 @@ import type { Asked } from '../names/requests.js';
 import type { KubernetesRun, Question } from '../run/run.js';
 import type { ApiServer, Sent } from './api-server.js';
 import { firstOf } from './headers.js';
-import { answerOf, expired, inject, tooMany, unavailable } from './statuses.js';
+import { answerOf, answerWith, expired, inject, tooMany, unavailable } from './statuses.js';
 import { forward } from './transport.js';
 import type { Transport } from './transport.js';
+
+/** An API server itself accepts objects of 3 MiB. */
+const bodyBytesMax = 64 * 1024 * 1024;
 
 export type Way = Pick<Question, 'connection' | 'user' | 'isDirect'> & {
   readonly run: KubernetesRun;
@@ -41,11 +43,17 @@ export class Exchange {
   async pass(request: IncomingMessage): Promise<void> {
     const { method, target } = this.#sent;
     try {
-      const body = await buffer(request);
+      const body = await collectLimited(request.iterator({ destroyOnReturn: false }), bodyBytesMax);
       const asked = readRequest(method, target);
       if (asked === undefined) await this.#passUnnamed(body);
       else await this.#passNamed(this.#questionOf(asked, body), body);
     } catch (error) {
+      if (error instanceof TooLargeError) {
+        const message = `Corral's proxy rejected the request body: ${error.message}`;
+        answerWith(this.#response, { code: 413, reason: 'RequestEntityTooLarge', message });
+        request.resume();
+        return;
+      }
       if (!this.#gone.signal.aborted && !isOfConnection(error)) this.#way.run.broke(error);
       this.cut();
     }

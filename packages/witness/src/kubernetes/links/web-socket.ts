@@ -23,6 +23,8 @@ const httpToken = /^[\w!#$%&'*+.^`|~-]+$/;
 const closeCodes = { normal: 1000, none: 1005, broken: 1006 };
 /** An API server compresses nothing, and limits the size of objects by itself. */
 const settings = { perMessageDeflate: false, maxPayload: 0 };
+/** The client of a watch has nothing to send. */
+const clientMessageBytesMax = 64 * 1024 * 1024;
 
 /** False also for a malformed handshake, which the server is to refuse in its own words. */
 export function isWebSocketWatch(request: IncomingMessage, sent: Sent): boolean {
@@ -144,7 +146,7 @@ function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
 function accept({ request, head }: Upgrade, protocol: string | undefined): WebSocket | undefined {
   const handleProtocols = (): string | false => protocol || false;
   let client: WebSocket | undefined;
-  new WebSocketServer({ ...settings, noServer: true, handleProtocols }).handleUpgrade(
+  new WebSocketServer({ ...settings, maxPayload: clientMessageBytesMax, noServer: true, handleProtocols }).handleUpgrade(
     request,
     request.socket,
     head,

@@ -1,8 +1,11 @@
 // The settings with which a suite starts etcd, wherever it has put them: flags, ETCD_* variables, or a --config-file.
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { errorMessage, readLimitedSync } from '@corral/kit';
 import { isMap, parseDocument } from 'yaml';
 import type { Question } from './scripts.js';
+
+const configBytesMax = 1024 * 1024;
 
 export type Changes = Readonly<Record<string, string>>;
 
@@ -23,7 +26,7 @@ export function settingsOf(start: Start): Settings {
   const file = flags.get('config-file');
   if (file === undefined) return flags;
   // With a file, etcd ignores flags and variables.
-  const document = parseDocument(readFileSync(resolve(start.cwd, file), 'utf8'), {
+  const document = parseDocument(readConfig(file, start.cwd), {
     schema: 'yaml-1.1',
     uniqueKeys: false,
   });
@@ -43,6 +46,14 @@ export function settingsOf(start: Start): Settings {
       return flags.with({ 'config-file': scratchFile }, scratchFile);
     },
   };
+}
+
+function readConfig(file: string, cwd: string): string {
+  try {
+    return readLimitedSync(resolve(cwd, file), configBytesMax).toString();
+  } catch (cause) {
+    throw new Error(`cannot read ${file}: ${errorMessage(cause)}`, { cause });
+  }
 }
 
 /** As Go reads them: one dash or two, the value after `=` or as the next word, and the last one counts. */

@@ -1,0 +1,13 @@
+// Reads the files that the flags of an API server name, such as certificates and tokens.
+import { errorMessage, readLimitedSync } from '@corral/kit';
+
+const bytesMax = 16 * 1024 * 1024;
+
+/** Throws an error that names the flag. */
+export function readFlagFile(flag: string, path: string): Buffer {
+  try {
+    return readLimitedSync(path, bytesMax);
+  } catch (cause) {
+    throw new Error(`cannot read ${path} (--${flag}): ${errorMessage(cause)}`, { cause });
+  }
+}
