@@ -127,7 +127,9 @@ describe('corral run', () => {
     const options = ['--repeat', '3', '--fault', 'kill n1 @1s'];
     const { code, stderr } = await corral(...small, ...options, '--', 'sh', '-c', script);
 
-    expect(stderr).toBe('corral: passed 3 of 3; 2 more finished before any fault was injected, and did not count\n');
+    expect(stderr).toBe(
+      'corral: passed 3 of 3; 2 more finished before any fault was injected, and did not count\n',
+    );
     expect(readFileSync(join(home, 'runs'), 'utf8')).toHaveLength(5);
     expect(code).toBe(0);
   });
@@ -171,7 +173,11 @@ describe('corral run', () => {
     [['--fault', 'kill leader 2s', '--', 'true'], 2, 'a time must start with @'],
     [['--', 'no-such-program'], 127, 'command not found: no-such-program'],
     [['--repeat', '0', '--', 'true'], 2, '--repeat 0: must be at least 1'],
-    [['--fault', 'kil leader', '--', 'true'], 2, "--fault 'kil leader': unknown fault. Use one of kill, pause"],
+    [
+      ['--fault', 'kil leader', '--', 'true'],
+      2,
+      "--fault 'kil leader': unknown fault. Use one of kill, pause",
+    ],
     [['--fault', 'kill leader @soon', '--', 'true'], 2, '@soon is not a valid time'],
   ])('refuses %j before it boots anything', async (words, code, message) => {
     const ran = await corral('run', ...words);

@@ -56,7 +56,9 @@ async function searchUntil(
       checkSomethingWasPossible(session, contact);
       return resultsOf(session, jobs, runner);
     }
-    say('no test that sends requests passes in isolation, so each run executes the whole command\n');
+    say(
+      'no test that sends requests passes in isolation, so each run executes the whole command\n',
+    );
     [runner, tests] = [undefined, [undefined]];
   }
 }
@@ -94,8 +96,13 @@ function checkSomethingWasPossible(
       : runs.length === 0
         ? 'did not finish'
         : `passed or were skipped${deadline.isOver ? ' until time ran out' : ''}`;
-    const check = failed ? '. If the cause in the output below is not the connection, fix that first' : '';
-    throw contact.unreached(`, and the tests ${how}${check}`, failed && linesOf(failed).slice(-outputMax));
+    const check = failed
+      ? '. If the cause in the output below is not the connection, fix that first'
+      : '';
+    throw contact.unreached(
+      `, and the tests ${how}${check}`,
+      failed && linesOf(failed).slice(-outputMax),
+    );
   }
   const requests = subjects.flatMap((one) => one.requests);
   const hasVictim = requests.some(

@@ -16,7 +16,9 @@ describe('a trace', () => {
     const found = findingsIn([runOf('Put a -> taken\nPut b !refused')]);
 
     expect(reportOf(found)).toContain('Put a   OK\n');
-    expect(objectOf(found, [])).toMatchObject({ findings: [{ requests: [{ answer: 'taken' }, {}] }] });
+    expect(objectOf(found, [])).toMatchObject({
+      findings: [{ requests: [{ answer: 'taken' }, {}] }],
+    });
   });
 
   it.each([
@@ -58,11 +60,17 @@ describe('the summary', () => {
   });
 
   it('explains why the progress lines counted more faults', async () => {
-    const only = ['Put a', 'Put gone'].map((name) => ({ name, count: 1, kind: 'refused' as const }));
+    const only = ['Put a', 'Put gone'].map((name) => ({
+      name,
+      count: 1,
+      kind: 'refused' as const,
+    }));
     const { found, said } = await searchPlayed({ a: robust('Put a') }, { only });
 
     expect(said).toContain('Put gone#1=refused, not injected   (faults: 2 tried, 0 left)');
-    expect(reportOf(found)).toContain('Of the 2 faults in the progress lines, 1 produced a result.');
+    expect(reportOf(found)).toContain(
+      'Of the 2 faults in the progress lines, 1 produced a result.',
+    );
   });
 });
 
@@ -72,13 +80,22 @@ it('reports a failed build, and not how to connect the tests', async () => {
     recognizes: () => true,
     async list(_, bench) {
       await bench.compile({ words: ['cc'] });
-      return [{ id: 'a', group: '', start: () => ({ invocation: { words: ['a'] }, read: () => ({ status: 'failed' }) }) }];
+      return [
+        {
+          id: 'a',
+          group: '',
+          start: () => ({ invocation: { words: ['a'] }, read: () => ({ status: 'failed' }) }),
+        },
+      ];
     },
   };
   const output = [{ at: 0, text: 'a.go:3: syntax error' }];
   const run = () => Promise.resolve(runOf('', { code: 2, output }));
 
-  const searched = searchPlayed({}, { open: () => Promise.resolve({ run }), suite: { command: ['a'], cwd: '/', env: {}, runner } });
+  const searched = searchPlayed(
+    {},
+    { open: () => Promise.resolve({ run }), suite: { command: ['a'], cwd: '/', env: {}, runner } },
+  );
 
   await expect(searched).rejects.toMatchObject({
     message: 'the tests failed to build, so no fault was injected',

@@ -370,7 +370,9 @@ describe('the report', () => {
   });
 
   it('tells why a request that came could not fail', () => {
-    const seen = [seenOf({ problem: 'the request did not come from a process that may be killed' })];
+    const seen = [
+      seenOf({ problem: 'the request did not come from a process that may be killed' }),
+    ];
     const missed: Outcome = { ...brokenBy(lost, { seen }), verdict: 'missed' };
 
     expect(renderFindings(findingsOf([missed], [], none), ['true'])).toMatch(
@@ -383,7 +385,9 @@ describe('the report', () => {
     const seen = ['Get a', 'Put queue/1'].map((name) => seenOf({ name, text: name }));
     const found = findingsOf([{ ...missed, shown: attempt(0, { seen }) }], [], none);
 
-    expect(renderFindings(found, ['true'])).toContain('Requests that were sent:\n    Put queue/1\n    Get a\n');
+    expect(renderFindings(found, ['true'])).toContain(
+      'Requests that were sent:\n    Put queue/1\n    Get a\n',
+    );
   });
 
   it('calls nobody safe with whom little was tried, in whatever form', () => {

@@ -249,7 +249,9 @@ describe('the three ranks', () => {
     expect(renderFindings(found, ['played'])).toMatch(
       /^No findings with the fault: 0 survived, 1 propagated.*add --strict/s,
     );
-    expect(junitOf(found)).toContain(`<skipped message="error propagated to the test: ${injected.message}"/>`);
+    expect(junitOf(found)).toContain(
+      `<skipped message="error propagated to the test: ${injected.message}"/>`,
+    );
   });
 
   it.each([{ isStrict: true }, { only: [{ name: 'Put a', count: 1, kind: 'refused' } as const] }])(
@@ -330,7 +332,9 @@ describe('jobs', () => {
   it('stay one where the tests fail beside each other', async () => {
     const { found, said } = await searchPlayed(many(withPort), { jobs: 4 });
 
-    expect(said).toMatch(/one job at a time: a fails when it runs in parallel with itself\n +address already in use/);
+    expect(said).toMatch(
+      /one job at a time: a fails when it runs in parallel with itself\n +address already in use/,
+    );
     expect([found.survived.length, found.missed, asideIn(found)]).toEqual([6, [], []]);
   });
 

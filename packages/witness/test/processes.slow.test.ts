@@ -72,7 +72,9 @@ it.each([
   await run(file, ...words);
 
   expect(await keysThere()).toEqual(['a', 'b']);
-  expect(witness.seen[0]).toMatchObject({ problem: 'the request did not come from a process that may be killed' });
+  expect(witness.seen[0]).toMatchObject({
+    problem: 'the request did not come from a process that may be killed',
+  });
   expect(witness.seen[0]).not.toHaveProperty('failure');
 });
 

@@ -74,7 +74,8 @@ export async function runCommandUnderTest(
     stdoutFile === undefined
       ? undefined
       : systemClock.every(sizeCheckMs, () => {
-          if ((statSync(stdoutFile, { throwIfNoEntry: false })?.size ?? 0) <= outputBytesMax) return;
+          if ((statSync(stdoutFile, { throwIfNoEntry: false })?.size ?? 0) <= outputBytesMax)
+            return;
           sizeCheck?.cancel();
           const why = new TooLargeError(outputBytesMax).message;
           recorded.ends.stderr.write(`\ncorral: killed ${file}, because its output is ${why}\n`);

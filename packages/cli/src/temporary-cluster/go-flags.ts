@@ -19,7 +19,10 @@ function storedFlags({ GOENV, HOME = '', XDG_CONFIG_HOME }: Environment): string
       ? join(HOME, 'Library', 'Application Support')
       : XDG_CONFIG_HOME || join(HOME, '.config');
   try {
-    const text = readLimitedSync(GOENV || join(configuration, 'go', 'env'), fileBytesMax).toString();
+    const text = readLimitedSync(
+      GOENV || join(configuration, 'go', 'env'),
+      fileBytesMax,
+    ).toString();
     return [...text.matchAll(/^GOFLAGS=(.*)$/gm)].at(-1)?.[1] ?? '';
   } catch {
     return '';

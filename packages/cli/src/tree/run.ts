@@ -30,7 +30,11 @@ export function addRun(
           collect,
           [],
         )
-        .option('--repeat <number>', 'run the command this many times, stopping at the first failure', '1')
+        .option(
+          '--repeat <number>',
+          'run the command this many times, stopping at the first failure',
+          '1',
+        )
         .option('--seed <number>', 'seed for the random fault times, to reproduce a run')
         .option(...portOption)
         .option(...envOption)

@@ -19,9 +19,7 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
       addStore(
         program
           .command('try')
-          .description(
-            'rerun your tests with injected faults to find error-handling bugs',
-          )
+          .description('rerun your tests with injected faults to find error-handling bugs')
           .argument('<command...>', 'the test command; all remaining arguments are passed to it')
           .option(
             '--time <duration>',
@@ -72,7 +70,7 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
           .option(...controllersOption)
           .option(
             '--operator <text>',
-            "with --kubernetes: select the operator by part of its program name, user or user agent (default: the clients that use watches)",
+            'with --kubernetes: select the operator by part of its program name, user or user agent (default: the clients that use watches)',
           )
           .option('--tls', 'serve https endpoints; the CA certificate is in $ETCDCTL_CACERT')
           .option('--central <number>', 'number of etcd members (default: 3; 1 with --kubernetes)')

@@ -20,7 +20,7 @@ it('does not parse an etcd configuration file above 1 MiB', () => {
 it('stops a listing whose output has grown above 256 MiB', async () => {
   const stdoutFile = join(home, 'stdout');
   // A sparse file stands in for the output.
-  const script = "fs.ftruncateSync(1, 2 ** 28 + 1); setInterval(() => {}, 1000)";
+  const script = 'fs.ftruncateSync(1, 2 ** 28 + 1); setInterval(() => {}, 1000)';
 
   const { code, isHung, output } = await runCommandUnderTest([process.execPath, '-e', script], {
     cwd: home,

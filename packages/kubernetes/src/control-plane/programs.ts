@@ -50,7 +50,11 @@ function find(name: string, environment: Environment): string | undefined {
       ? (findTool(name, {}, [assets]) ?? findTool(name, environment, [usualAssets]))
       : findTool(basename(named), {}, [dirname(named)]);
   if (found !== undefined || named === '') return found && resolve(found);
-  throw new ClusterError('E_PROGRAM_MISSING', `${variable} is set to ${named}, which is not an executable file`, {
-    remedies: [`set ${variable} to the path of ${name}, or unset it`],
-  });
+  throw new ClusterError(
+    'E_PROGRAM_MISSING',
+    `${variable} is set to ${named}, which is not an executable file`,
+    {
+      remedies: [`set ${variable} to the path of ${name}, or unset it`],
+    },
+  );
 }

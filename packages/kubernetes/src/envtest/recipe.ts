@@ -34,7 +34,11 @@ export function recipeOf({ words, cwd, variables }: Question): Recipe | undefine
       .toSorted((a, b) => a.name.localeCompare(b.name))
       .map(({ name, value }) => {
         const isFile = inputFiles.test(name) && value !== undefined && value !== '';
-        return { name, value, content: isFile ? readFlagFile(name, resolve(cwd, value)) : undefined };
+        return {
+          name,
+          value,
+          content: isFile ? readFlagFile(name, resolve(cwd, value)) : undefined,
+        };
       });
     const compared = flags.map((flag) =>
       isPerRun(flag) ? [flag.name] : [flag.name, flag.content?.toString('base64') ?? flag.value],

@@ -58,7 +58,8 @@ export async function awaitAdmission(
     requests.some(
       ({ verb, resource = '' }) => /^(create|update|patch)$/.test(verb) && resources.test(resource),
     );
-  if (hasWritten(remembered)) throw new Error('admission controllers may have cached a quota or a limit range');
+  if (hasWritten(remembered))
+    throw new Error('admission controllers may have cached a quota or a limit range');
   if (hasWritten(policies)) await systemClock.sleep(policyRefreshMs, { signal });
 }
 

@@ -45,7 +45,8 @@ const failureWords: Readonly<Record<FailureKind<'etcd'>, FailureWords>> = {
   },
   'watch-compacted': {
     short: 'watch compacted',
-    story: 'The watch was closed before this event was delivered, and the event was compacted away:',
+    story:
+      'The watch was closed before this event was delivered, and the event was compacted away:',
     advice: 'Read the current state again, and watch from the revision of that read.',
     arrows: { back: 'broken' },
   },
@@ -121,7 +122,10 @@ function fitted(kind: FailureKind, { sort, name }: Seen): Partial<FailureWords> 
     return { story, advice: 'Retry the read.', advisesRetry: true };
   }
   if (name === 'LeaseGrant') {
-    return { advice: 'Request another lease. The first one will expire unused.', advisesRetry: true };
+    return {
+      advice: 'Request another lease. The first one will expire unused.',
+      advisesRetry: true,
+    };
   }
   return /^(Delete|DELETE|LeaseRevoke) /.test(name)
     ? { advice: 'Retry, and treat "not found" as success: the first attempt may have removed it.' }
@@ -137,7 +141,9 @@ function explain(shown: Attempt): readonly string[] {
   if (hit === undefined || last === undefined) return [];
   const second = retryOf(hit, shown);
   if (hit.failure === 'answer-lost' && second?.answer === conditionUnmet) {
-    return ['The condition of the retry failed because the first attempt had already been applied.'];
+    return [
+      'The condition of the retry failed because the first attempt had already been applied.',
+    ];
   }
   if (hit.failure === 'leader-killed' && last === hit) {
     return ['After that, the application sent no request to another member.'];

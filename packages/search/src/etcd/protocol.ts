@@ -50,9 +50,13 @@ export function etcdProtocol({ canLoseLeader }: { readonly canLoseLeader: boolea
     signsOf,
     unreachable,
     unasked: () =>
-      new ClusterError('E_FAILED', 'the tests connected to the cluster, but sent no request that a fault can be injected into', {
-        remedies: ['make the application use ETCD_ENDPOINTS, not CORRAL_DIRECT_ENDPOINTS'],
-      }),
+      new ClusterError(
+        'E_FAILED',
+        'the tests connected to the cluster, but sent no request that a fault can be injected into',
+        {
+          remedies: ['make the application use ETCD_ENDPOINTS, not CORRAL_DIRECT_ENDPOINTS'],
+        },
+      ),
   };
 }
 

@@ -77,7 +77,7 @@ function ownWrite(shown: Attempt): Signs['harm'] {
   const retries = shown.seen.filter(({ failure }) => failure !== undefined).slice(1);
   const retry = retries.at(-1) ?? retryOf(hit, shown);
   if (retry?.answer !== conditionUnmet) return undefined;
-  const said = "The application mistook its own write for that of another client.";
+  const said = 'The application mistook its own write for that of another client.';
   return { evidence: 'own-write', said };
 }
 

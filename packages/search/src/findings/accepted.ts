@@ -1,6 +1,13 @@
 // corral-try.json: findings and runs to review that are known, and fail no further search.
 import { writeFileSync } from 'node:fs';
-import { ClusterError, decodeText, errorMessage, readLimitedSync, shellWord, systemErrorCode } from '@corral/kit';
+import {
+  ClusterError,
+  decodeText,
+  errorMessage,
+  readLimitedSync,
+  shellWord,
+  systemErrorCode,
+} from '@corral/kit';
 import { entryOf, faultIn, faultOf } from './accepted-entries.js';
 import type { AcceptedFault } from './accepted-entries.js';
 import { outcomesOf } from './findings.js';
@@ -21,12 +28,16 @@ export function readAccepted(path: string): ReadonlySet<string> {
     return new Set(entriesIn(JSON.parse(decodeText(readLimitedSync(path, fileBytesMax)))));
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return new Set();
-    throw new ClusterError('E_CONFIG', `cannot read the accepted findings in ${path}: ${errorMessage(error)}`, {
-      remedies: [
-        'correct the file, or restore it from version control',
-        `run corral try --accept after you have removed ${shellWord(path)}`,
-      ],
-    });
+    throw new ClusterError(
+      'E_CONFIG',
+      `cannot read the accepted findings in ${path}: ${errorMessage(error)}`,
+      {
+        remedies: [
+          'correct the file, or restore it from version control',
+          `run corral try --accept after you have removed ${shellWord(path)}`,
+        ],
+      },
+    );
   }
 }
 

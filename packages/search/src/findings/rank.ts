@@ -123,9 +123,13 @@ function rankOf(shown: Attempt, reading: Reading, promise: string | undefined): 
   const isUnread = shown.result?.failure?.file === undefined;
   const hasEndedWithIt = isLogged && isUnread && (isUnretried || (isHung && !isRetried));
   if (hasEndedWithIt && promise === undefined) return passedUp;
-  if (isHung) return rankingBy('hung', 'The application hung without reporting an error to the test.');
+  if (isHung)
+    return rankingBy('hung', 'The application hung without reporting an error to the test.');
   if (hasCrashedOutsideTest(linesOf(shown)) || (kind === 'crash' && !isUnretried)) {
-    return rankingBy('crashed', 'The application crashed with an error other than the injected one.');
+    return rankingBy(
+      'crashed',
+      'The application crashed with an error other than the injected one.',
+    );
   }
   if (kind === 'timeout') {
     return rankingBy('timed-out', 'the test timed out; its timeout may simply be too short');

@@ -51,7 +51,8 @@ function doubtIn(found: Findings, clear: number): string | undefined {
   const faults = unclearIn(found) + gone.length + untried.length + leftOutIn(found);
   const tests = unknownTestsIn(found);
   if (faults <= clear && tests <= (coverage?.faulted ?? 0)) return undefined;
-  if (faults === 0) return `Not enough coverage: no findings, but ${counted(tests, 'test')} could not be checked`;
+  if (faults === 0)
+    return `Not enough coverage: no findings, but ${counted(tests, 'test')} could not be checked`;
   const more = tests === 0 ? '' : `, and ${counted(tests, 'test')} could not be checked`;
   return `Not enough coverage: no findings, but only ${clear} of ${clear + faults} faults produced a result${more}`;
 }
@@ -73,7 +74,8 @@ function calmIn(found: Findings, clear: number): string {
 function whyNothing(found: Findings): string {
   const { missed, coverage } = found;
   if (unclearIn(found) > 0) return 'All runs with a fault were inconclusive';
-  if (leftOutIn(found) > 0) return 'Corral could not confirm that any fault hit a request from the operator';
+  if (leftOutIn(found) > 0)
+    return 'Corral could not confirm that any fault hit a request from the operator';
   if (missed.length === 0) {
     const isDone = coverage?.unrun.length === 0 && found.untried.length === 0;
     if (coverage?.isShard === true && isDone)

@@ -41,7 +41,8 @@ const failureWords: Readonly<Record<FailureKind<'kubernetes'>, FailureWords>> = 
   },
   'stale-cache': {
     short: 'stale cache',
-    story: "The operator's cache was stale: after this write, watch events for its kind were delayed by 500 ms:",
+    story:
+      "The operator's cache was stale: after this write, watch events for its kind were delayed by 500 ms:",
     advice:
       'Do not assume that the cache contains your last write. Derive object names from their owner, so that the API server rejects a duplicate.',
   },
@@ -54,7 +55,8 @@ const failureWords: Readonly<Record<FailureKind<'kubernetes'>, FailureWords>> = 
   'watch-expired': {
     short: 'watch expired',
     story: 'The watch was closed before this event was delivered, and could not be resumed (410):',
-    advice: 'List again, and reconcile from the current state, including deleted objects, instead of from individual events.',
+    advice:
+      'List again, and reconcile from the current state, including deleted objects, instead of from individual events.',
     arrows: { back: 'broken' },
   },
   restarted: {

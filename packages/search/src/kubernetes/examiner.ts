@@ -29,7 +29,8 @@ function assess(runs: Runs, roles: Roles): Assessment {
   if (sender === 'test') return { sender, shown: first, differences: [] };
   const judged = first.code === 0 ? judgePassed(runs) : judgeFailed(runs);
   if (sender === 'application' || judged.harm === undefined) return { ...judged, sender };
-  const said = 'the test and the operator share one client, so this request may come from the test code';
+  const said =
+    'the test and the operator share one client, so this request may come from the test code';
   const next = judged.next?.isUrgent === true ? judged.next : undefined;
   return { ...judged, sender, harm: { evidence: 'unknown-sender', said }, next };
 }

@@ -10,19 +10,26 @@ import type { Origin } from './again.js';
 import { asTest } from './as-test.js';
 import { diffOf, differencesSaid } from './differences.js';
 import { legendOf, traceOf } from './trace.js';
-import { describeFault, harmOf, howItEnded, occurrenceOf, ratesOf, titleOf, wordsOf } from './words.js';
+import {
+  describeFault,
+  harmOf,
+  howItEnded,
+  occurrenceOf,
+  ratesOf,
+  titleOf,
+  wordsOf,
+} from './words.js';
 
 const alikeMax = 5;
 
 export function renderFinding(finding: Finding, origin: Origin): string {
   const { outcome } = finding;
   const { failure, shown } = outcome;
-  const name =
-    failure.name === ''
-      ? ''
-      : `    ${failure.name}   (${occurrenceOf(failure)})\n`;
+  const name = failure.name === '' ? '' : `    ${failure.name}   (${occurrenceOf(failure)})\n`;
   return (
-    `✗ ${endOf(shown)}${objectsOf(outcome)}\n  ${wordsOf(outcome).story}\n${name}\n${traceOf(shown)}${legendOf(shown)
+    `✗ ${endOf(shown)}${objectsOf(outcome)}\n  ${wordsOf(outcome).story}\n${name}\n${traceOf(shown)}${legendOf(
+      shown,
+    )
       .map((line) => `    (${line})\n`)
       .join('')}\n` +
     adviceOn(finding)
@@ -62,7 +69,8 @@ function othersOf({ outcome, alike }: Finding): string {
   const ids = alike
     .slice(0, alikeMax)
     .map(
-      (one) => `    ${one.shown.test === outcome.shown.test ? describeFault(one.failure) : titleOf(one)}\n`,
+      (one) =>
+        `    ${one.shown.test === outcome.shown.test ? describeFault(one.failure) : titleOf(one)}\n`,
     );
   const more = alike.length - ids.length;
   const isOneAssertion = [outcome, ...alike].every(

@@ -71,7 +71,9 @@ function casesOf(found: Findings, origin: Origin): readonly Case[] {
     ...toReview.flatMap(failed('error')),
     ...survived.map(ran),
     ...found.unattributed.map((one) => skipped(ran(one), unattributedSaid)),
-    ...passedUp.map((one) => skipped(ran(one), `error propagated to the test: ${briefly(one.shown)}`)),
+    ...passedUp.map((one) =>
+      skipped(ran(one), `error propagated to the test: ${briefly(one.shown)}`),
+    ),
     ...unclear
       .filter((one) => !isSuspect(one))
       .map((one) => skipped(ran(one), `inconclusive: ${ratesOf(one)}`)),

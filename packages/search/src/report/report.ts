@@ -6,7 +6,13 @@ import { isFresh, judge } from '../findings/verdict.js';
 import { isSuspect } from '../runs/examine.js';
 import type { Outcome } from '../runs/examine.js';
 import { requestsOf } from '../runs/failure-id.js';
-import { lineOfAside, sentenceOnCounts, sentenceOnTests, sentenceOnTime, whyUnfinished } from './coverage.js';
+import {
+  lineOfAside,
+  sentenceOnCounts,
+  sentenceOnTests,
+  sentenceOnTime,
+  whyUnfinished,
+} from './coverage.js';
 import { renderFinding, renderToReview } from './finding.js';
 import {
   titleOf,
@@ -58,7 +64,11 @@ function accountOf(found: Findings): readonly string[] {
   const isNothing = survived.length + passedUp.length + findings.length + toReview.length === 0;
   const setAside = coverage?.setAside ?? [];
   const skipped = setAside.filter(({ reason }) => reason === 'skipped').length;
-  const sentences = [sentenceOnCounts(found), coverage && sentenceOnTests(coverage), sentenceOnTime(found)];
+  const sentences = [
+    sentenceOnCounts(found),
+    coverage && sentenceOnTests(coverage),
+    sentenceOnTime(found),
+  ];
   return [
     ...summary('✓ survived', survived),
     ...(passedUp.length === 0 ? [] : [`↑ ${passedUpSaid(passedUp.length)}\n`]),
@@ -68,8 +78,14 @@ function accountOf(found: Findings): readonly string[] {
       died,
       (one) => `${titleOf(one)}   ${whyMissed(one)}`,
     ),
-    ...summary('- not injected, because the request was not sent or did not suit the fault', absent.filter((one) => !isRace(one))),
-    ...summary('- not injected, because no concurrent request used the same key', absent.filter(isRace)),
+    ...summary(
+      '- not injected, because the request was not sent or did not suit the fault',
+      absent.filter((one) => !isRace(one)),
+    ),
+    ...summary(
+      '- not injected, because no concurrent request used the same key',
+      absent.filter(isRace),
+    ),
     ...(isNothing ? missed.slice(0, 1).flatMap(sentInstead) : []),
     ...listOf(`- ${ofTestSaid}`, requestsOf(found.ofTest), String),
     ...listOf(`- ${unattributedSaid}`, found.unattributed, titleOf),
@@ -80,7 +96,11 @@ function accountOf(found: Findings): readonly string[] {
       lineOfAside,
     ),
     ...(skipped === 0 ? [] : [`- skipped by the test runner: ${counted(skipped, 'test')}\n`]),
-    ...listOf(`- ${counted(untried.length, 'fault')} not tried (${whyUnfinished(coverage)})`, untried, titleOf),
+    ...listOf(
+      `- ${counted(untried.length, 'fault')} not tried (${whyUnfinished(coverage)})`,
+      untried,
+      titleOf,
+    ),
     ...(similar.length === 0
       ? []
       : [

@@ -139,6 +139,8 @@ export function mortalIn(seen: readonly Seen[], word: string): readonly string[]
   throw new ClusterError(
     'E_USAGE',
     `--kill ${word}: no process with this text in its command line sent a write. The test command and test runners are never killed. ` +
-      (others.length === 0 ? 'No other process sent a write either.' : `These processes sent writes:${others.join('')}`),
+      (others.length === 0
+        ? 'No other process sent a write either.'
+        : `These processes sent writes:${others.join('')}`),
   );
 }

@@ -143,10 +143,13 @@ export class Jobs {
       if (deadline.isOver) return [];
       const odd = runs.find((run) => run?.code !== 0 || run.seen.length === 0);
       if (odd === undefined) this.#stages = stages;
-      else if (odd.code === 0) say(`running one job at a time: only one of the clusters received requests\n`);
+      else if (odd.code === 0)
+        say(`running one job at a time: only one of the clusters received requests\n`);
       else {
         const why = assertionOf(odd).message.map((line) => `    ${line}\n`);
-        say(`running one job at a time: ${nameOf(subject)} fails when it runs in parallel with itself\n${why.join('')}`);
+        say(
+          `running one job at a time: ${nameOf(subject)} fails when it runs in parallel with itself\n${why.join('')}`,
+        );
       }
       if (odd === undefined) say(`running ${stages.length} jobs in parallel\n`);
     } catch (error) {

@@ -85,7 +85,9 @@ export class Session {
     const second = await this.run(stage, subject, { ...order, isAlone: true });
     if (second !== undefined && !isOdd(second)) {
       subject.runsAlone = true;
-      this.wishes.say(`${nameOf(subject)} fails when other tests run in parallel, so it runs serially from now on\n`);
+      this.wishes.say(
+        `${nameOf(subject)} fails when other tests run in parallel, so it runs serially from now on\n`,
+      );
     }
     return second;
   }
@@ -113,7 +115,9 @@ export class Session {
     const { jobs, protocol, say } = this.wishes;
     const advice = protocol.adviceOnPort?.(port);
     if (jobs > 1)
-      say(`running one job at a time: the tests listen on port ${port}${advice ? `; ${advice}` : ''}\n`);
+      say(
+        `running one job at a time: the tests listen on port ${port}${advice ? `; ${advice}` : ''}\n`,
+      );
   }
 
   async #runNow(stage: Stage, subject: Subject, order: Order): Promise<Attempt | undefined> {

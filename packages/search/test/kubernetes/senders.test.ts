@@ -114,7 +114,9 @@ it('is no success when more was left out than tried', async () => {
     retry(play);
   });
 
-  expect(renderFindings(found, [])).toMatch(/^Not enough coverage: no findings, but only 1 of 4 faults/);
+  expect(renderFindings(found, [])).toMatch(
+    /^Not enough coverage: no findings, but only 1 of 4 faults/,
+  );
 });
 
 it('keeps the run that shows whose request it is, where that exposes a bug', async () => {

@@ -51,9 +51,7 @@ describe('the page of a finding', () => {
     const output = [0.5, 1.5].map((at) => ({ at, text: `printed at ${at}` }));
     const html = pageOf(findingsIn([runOf('Put a -> taken\nPut b !refused\nPut c', { output })]));
 
-    expect(wordsOf(html)).toMatch(
-      /Put a OK printed at 0.5 .*Put b refused printed at 1.5 .*Put c/,
-    );
+    expect(wordsOf(html)).toMatch(/Put a OK printed at 0.5 .*Put b refused printed at 1.5 .*Put c/);
   });
 
   it('lets a request that was overtaken go on behind the other one', () => {

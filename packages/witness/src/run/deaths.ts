@@ -43,6 +43,7 @@ function kill(kind: Death, entry: Entry, victims: readonly number[]): boolean {
       // It has ended by itself.
     }
   }
-  if (entry.failure === undefined) entry.problem = 'the process that sent the request had already exited';
+  if (entry.failure === undefined)
+    entry.problem = 'the process that sent the request had already exited';
   return entry.failure !== undefined;
 }

@@ -200,7 +200,8 @@ export abstract class Run {
     connection.onGone(() => this.givenUp(entry));
     const rivals = { keys: entry.keys, readersBesides: until === 'read' ? connection : undefined };
     if (await this.#overtaking.wait(entry, rivals, withinMs)) entry.failure = 'overtaken';
-    else entry.problem = `no other request ${until ?? 'wrote'} these keys while this one was delayed`;
+    else
+      entry.problem = `no other request ${until ?? 'wrote'} these keys while this one was delayed`;
   }
 
   /** The program does not wait for the answer any more. */

@@ -25,11 +25,15 @@ export function readPlannedFault(text: string): PlannedFault {
   }
   const [, , extra] = words;
   if (nodeFaultKinds.some((one) => one === kind) && extra !== undefined && !extra.startsWith('-')) {
-    throw new UsageError(`--fault '${text}': unexpected argument ${extra}; a time must start with @, such as @2s`);
+    throw new UsageError(
+      `--fault '${text}': unexpected argument ${extra}; a time must start with @, such as @2s`,
+    );
   }
   const atMs = time === undefined ? undefined : parseDuration(time);
   if (time === undefined || atMs !== undefined) return { words, atMs };
-  throw new UsageError(`--fault '${text}': @${time} is not a valid time; use a duration such as @250ms or @2s`);
+  throw new UsageError(
+    `--fault '${text}': @${time} is not a valid time; use a duration such as @250ms or @2s`,
+  );
 }
 
 /** With times by chance where none were given: a run may be quicker than the one that took `lengthMs`. */

@@ -126,12 +126,18 @@ async function runAll(
     }
     passed += 1;
     for (const { words } of run.late) {
-      tell(context, `corral: the command exited before this fault was injected: ${words.join(' ')}\n`);
+      tell(
+        context,
+        `corral: the command exited before this fault was injected: ${words.join(' ')}\n`,
+      );
     }
   }
   if (context.signal.aborted) return interrupted;
   if (repeat > 1 && flags.quiet !== true) {
-    const more = unharmed > 0 ? `; ${unharmed} more finished before any fault was injected, and did not count` : '';
+    const more =
+      unharmed > 0
+        ? `; ${unharmed} more finished before any fault was injected, and did not count`
+        : '';
     tell(context, `corral: passed ${repeat} of ${repeat}${more}\n`);
   }
   return 0;
@@ -162,7 +168,9 @@ function untested(
   }: Readonly<Record<'repeat' | 'lengthMs' | 'passed' | 'unharmed', number>>,
 ): ClusterError {
   const others =
-    passed === 0 ? '' : `. This happened in ${unharmed} runs; only ${passed} of the ${repeat} requested runs passed with a fault`;
+    passed === 0
+      ? ''
+      : `. This happened in ${unharmed} runs; only ${passed} of the ${repeat} requested runs passed with a fault`;
   const isByChance = faults.every(({ atMs }) => atMs === undefined);
   const options = [
     ...optionsOf(flags),

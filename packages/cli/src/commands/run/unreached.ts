@@ -22,7 +22,10 @@ export function warnOfBypass(around: Surroundings, context: Context): void {
   const error = around.bypassed?.();
   if (error === undefined) return;
   const remedies = error.remedies.map((one) => `  ${one}\n`).join('');
-  tell(context, `corral: ${error.message}\nIf the command failed before its tests ran, for example with a compile error, fix that first. Otherwise:\n${remedies}`);
+  tell(
+    context,
+    `corral: ${error.message}\nIf the command failed before its tests ran, for example with a compile error, fix that first. Otherwise:\n${remedies}`,
+  );
 }
 
 export class UnreachedWarning {

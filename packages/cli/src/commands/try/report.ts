@@ -53,7 +53,11 @@ export async function report(
   // People see what they accept.
   if (form === 'table') show(context, renderFindings(searched, ...origin));
   else await printObject(context, form, objectOf(found, ...origin));
-  const written = [flags.accept === true ? acceptedName : undefined, flags.junit, flags.html ?? flags.page];
+  const written = [
+    flags.accept === true ? acceptedName : undefined,
+    flags.junit,
+    flags.html ?? flags.page,
+  ];
   const names = written.filter((name) => name !== undefined);
   if (names.length > 0 && flags.quiet !== true) tell(context, `wrote ${names.join(', ')}\n`);
   return verdictOf(found);

@@ -59,7 +59,8 @@ export function wishesOf(flags: TryFlags, context: Context): Wishes {
   const usualJobs = Math.max(1, Math.floor(availableParallelism() / 2));
   const jobs = whole('--jobs', flags.jobs ?? String(usualJobs));
   if (jobs === 0) throw new UsageError('--jobs 0: must be at least 1');
-  if (flags.kill?.trim() === '') throw new UsageError('--kill: expected part of the command line of the process to kill');
+  if (flags.kill?.trim() === '')
+    throw new UsageError('--kill: expected part of the command line of the process to kill');
   const only = flags.only.map((text) => readOnly(text, failureKinds[protocolNameOf(flags)]));
   if (flags.kill === undefined && only.some(({ kind }) => kind.startsWith('killed-'))) {
     throw new UsageError(
@@ -75,7 +76,10 @@ export function wishesOf(flags: TryFlags, context: Context): Wishes {
     ...patienceOf(flags),
     accepted: readAccepted(resolve(context.folder, acceptedName)),
     junitPath: reportPath('--junit', flags.junit, context),
-    pagePath: flags.html === undefined ? reportPath('--page', flags.page, context) : reportPath('--html', flags.html, context),
+    pagePath:
+      flags.html === undefined
+        ? reportPath('--page', flags.page, context)
+        : reportPath('--html', flags.html, context),
   };
 }
 
@@ -85,7 +89,8 @@ function patienceOf(flags: TryFlags): {
   readonly limitMs: number | undefined;
 } {
   const { time, runTimeout, only } = flags;
-  const [option, limit] = runTimeout === undefined ? ['--limit', flags.limit] : ['--run-timeout', runTimeout];
+  const [option, limit] =
+    runTimeout === undefined ? ['--limit', flags.limit] : ['--run-timeout', runTimeout];
   const [usualTimeMs, usualLimitMs] =
     only.length > 0 ? [Infinity, Infinity] : [searchMs, undefined];
   return {
@@ -123,7 +128,9 @@ function readOnly(text: string, kinds: readonly FailureKind[]): Failure {
 function readShard({ shard, only }: TryFlags): Shard | undefined {
   if (shard === undefined) return undefined;
   if (only.length > 0)
-    throw new UsageError('--shard cannot be combined with --only, which injects only the faults that you name');
+    throw new UsageError(
+      '--shard cannot be combined with --only, which injects only the faults that you name',
+    );
   const [index = 0, count = 0] = /^(\d{1,6})\/(\d{1,6})$/.exec(shard)?.slice(1).map(Number) ?? [];
   if (index >= 1 && index <= count) return { index, count };
   throw new UsageError(

@@ -30,7 +30,9 @@ export function renderFinding(finding: Finding, told: Told): string {
     failure.name === ''
       ? ''
       : `<p class="reason"><code>${escapeHtml(failure.name)}</code> (${occurrenceOf(failure)})</p>`;
-  const others = alike.map((one) => `<li><code>${escapeHtml(describeFault(one.failure))}</code></li>`);
+  const others = alike.map(
+    (one) => `<li><code>${escapeHtml(describeFault(one.failure))}</code></li>`,
+  );
   return [
     `<section class="finding" id="${id}" aria-labelledby="${id}-name">`,
     `<h2 id="${id}-name"><b>✗</b> ${escapeHtml(wordsOf(outcome).story)}</h2>`,

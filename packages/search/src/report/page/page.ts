@@ -7,15 +7,15 @@ import { isFresh, judge } from '../../findings/verdict.js';
 import { isSuspect } from '../../runs/examine.js';
 import { againWith } from '../again.js';
 import type { Origin } from '../again.js';
-import { briefly, lineOfAside, sentenceOnCounts, sentenceOnTests, sentenceOnTime, whyUnfinished } from '../coverage.js';
 import {
-  harmOf,
-  titleOf,
-  passedUpSaid,
-  ratesOf,
-  senderAdviceOn,
-  whyMissed,
-} from '../words.js';
+  briefly,
+  lineOfAside,
+  sentenceOnCounts,
+  sentenceOnTests,
+  sentenceOnTime,
+  whyUnfinished,
+} from '../coverage.js';
+import { harmOf, titleOf, passedUpSaid, ratesOf, senderAdviceOn, whyMissed } from '../words.js';
 import { arrowSymbols } from './arrow-symbols.js';
 import { renderFinding } from './finding.js';
 import { pictureStyle } from './style.js';
@@ -76,13 +76,22 @@ function restOf(found: Findings): readonly string[] {
   const accepted = [...found.findings, ...found.toReview].filter(({ isAccepted }) => isAccepted);
   const lists: readonly (readonly [string, readonly string[]])[] = [
     ['Survived', found.survived.map(titleOf)],
-    ['Errors propagated to the test', passedUp.map((one) => `${titleOf(one)}: ${briefly(one.shown)}`)],
-    ['Not counted, because the request may come from the test code', found.unattributed.map(titleOf)],
+    [
+      'Errors propagated to the test',
+      passedUp.map((one) => `${titleOf(one)}: ${briefly(one.shown)}`),
+    ],
+    [
+      'Not counted, because the request may come from the test code',
+      found.unattributed.map(titleOf),
+    ],
     ['Inconclusive', found.unclear.filter((one) => !isSuspect(one)).map(titleOf)],
     ['Not injected', found.missed.map((one) => `${titleOf(one)}: ${whyMissed(one)}`)],
     ['Accepted in corral-try.json', accepted.flatMap(outcomesOf).map(titleOf)],
     ['Excluded tests', coverage?.setAside.map(lineOfAside) ?? []],
-    [`Tests not run (${whyUnfinished(coverage)})`, coverage?.unrun.map((test) => test ?? 'the command') ?? []],
+    [
+      `Tests not run (${whyUnfinished(coverage)})`,
+      coverage?.unrun.map((test) => test ?? 'the command') ?? [],
+    ],
     [`Faults not tried (${whyUnfinished(coverage)})`, found.untried.map(titleOf)],
     ['Faults not tried (similar requests)', found.similar.map(titleOf)],
     ['Skipped, because the request seems to come from the test code', found.ofTest.map(titleOf)],

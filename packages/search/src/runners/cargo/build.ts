@@ -71,7 +71,7 @@ export async function buildBinaries(command: Command, bench: Workbench): Promise
     binaries.push(readStart(join(starts, String(n)), artifacts, before));
   }
   if (binaries.length === 0 && artifacts.some(({ profile }) => profile.test)) {
-    throw new CannotList("Cargo is configured with a runner, so another program starts the tests");
+    throw new CannotList('Cargo is configured with a runner, so another program starts the tests');
   }
   return binaries;
 }
@@ -84,7 +84,8 @@ function readStart(
   const [cwd = '', path = '', ...args] = wordsIn(`${record}.words`);
   const after = environmentIn(`${record}.env`);
   const artifact = artifacts.find(({ executable }) => executable === path);
-  if (artifact === undefined) throw new CannotList(`Cargo did not report which target ${path} belongs to`);
+  if (artifact === undefined)
+    throw new CannotList(`Cargo did not report which target ${path} belongs to`);
   const root = dirname(artifact.manifest_path);
   const name = `${after.get('CARGO_PKG_NAME') ?? ''}/${relative(root, artifact.target.src_path)}`;
   if (hasOwnHarness(artifact)) throw new CannotList(`${name} uses a custom test harness`);
@@ -108,7 +109,8 @@ function hasOwnHarness({ manifest_path, target }: Artifact): boolean {
       ? table.startsWith('[lib]')
       : table.startsWith(`[[${kind}]]`) &&
         /^[ \t]*name\s*=\s*["'](.+?)["']/m.exec(table)?.[1] === target.name;
-  return readProjectFile(manifest_path).toString()
+  return readProjectFile(manifest_path)
+    .toString()
     .split(/^[ \t]*(?=\[)/m)
     .some((table) => isOfTarget(table) && /^[ \t]*harness\s*=\s*false/m.test(table));
 }

@@ -110,9 +110,11 @@ function filesByFunction(directory: string): Map<string, string> {
   const files = readdirSync(directory).filter((file) => /^[^._].*_test\.go$/.test(file));
   return new Map(
     files.flatMap((file) =>
-      [...readProjectFile(join(directory, file)).toString().matchAll(/^func ([^\s(]+)\(/gm)].map(
-        ([, name = '']) => [name, file] as const,
-      ),
+      [
+        ...readProjectFile(join(directory, file))
+          .toString()
+          .matchAll(/^func ([^\s(]+)\(/gm),
+      ].map(([, name = '']) => [name, file] as const),
     ),
   );
 }

@@ -34,8 +34,7 @@ export async function listBinary(
   const stdoutFile = join(mkdtempSync(join(bench.scratch, 'go-')), 'list');
   const words = [path, '-test.list=.', ...parseFlags(args).kept];
   const exit = await bench.exec({ words, stdoutFile });
-  const lines =
-    exit.code === 127 ? [] : readOutput(stdoutFile).split('\n').filter(Boolean);
+  const lines = exit.code === 127 ? [] : readOutput(stdoutFile).split('\n').filter(Boolean);
   requireSuccess(`${program} -test.list`, { ...exit, lines: [...lines, ...exit.lines] });
   // TestMain may print, too.
   const names = lines.filter((line) =>

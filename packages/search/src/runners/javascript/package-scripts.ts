@@ -60,7 +60,9 @@ function onlyRunnerIn(steps: readonly Step[], bench: Workbench): Step {
     );
   }
   if (step.obscuredBy !== undefined) {
-    throw new CannotList(`the script changes the state of its shell with "${step.obscuredBy}" before the tests`);
+    throw new CannotList(
+      `the script changes the state of its shell with "${step.obscuredBy}" before the tests`,
+    );
   }
   // Arguments are expanded once, while the variables of the cluster differ from run to run.
   const variable = step.words

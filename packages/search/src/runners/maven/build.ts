@@ -51,9 +51,7 @@ export async function build(command: Command, bench: Workbench): Promise<Build> 
   const properties = { 'maven.test.skip.exec': 'true', 'surefire.reportNameSuffix': name };
   const words = [...wordsWith(command, properties), '-X', ...command.phases];
   const exit = await bench.compile({ words, stdoutFile });
-  const log = existsSync(stdoutFile)
-    ? stripVTControlCharacters(readOutput(stdoutFile))
-    : '';
+  const log = existsSync(stdoutFile) ? stripVTControlCharacters(readOutput(stdoutFile)) : '';
   const errors = log.match(/^\[ERROR\] .*\S/gm) ?? [];
   requireSuccess(command.program, { ...exit, lines: [...errors, ...exit.lines] });
 

@@ -15,7 +15,8 @@ export class BoundedBody {
 
   /** Undefined above the limit. The next piece starts a new message. */
   take(): string | undefined {
-    const text = this.#bytes > inspectedBytesMax ? undefined : Buffer.concat(this.#pieces).toString();
+    const text =
+      this.#bytes > inspectedBytesMax ? undefined : Buffer.concat(this.#pieces).toString();
     this.#pieces = [];
     this.#bytes = 0;
     return text;

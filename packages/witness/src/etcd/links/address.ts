@@ -13,7 +13,8 @@ export function addressOf(member: string): Address {
       port: Number(url.port || 80),
     };
   }
-  const why = url?.protocol === 'https:' ? 'TLS to members is not supported' : 'it is not an http URL';
+  const why =
+    url?.protocol === 'https:' ? 'TLS to members is not supported' : 'it is not an http URL';
   const remedy = 'use the client URL of a member, such as http://127.0.0.1:2379';
   throw new WitnessError(
     'E_WITNESS_MEMBER',

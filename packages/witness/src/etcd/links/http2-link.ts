@@ -115,7 +115,8 @@ export class Http2Link {
       handle();
     } catch (error) {
       // What cannot be read is no HTTP/2, and a member would end the connection, too.
-      const isOfPeer = error instanceof TooLargeError || (error instanceof Error && ofPeers.has(error.name));
+      const isOfPeer =
+        error instanceof TooLargeError || (error instanceof Error && ofPeers.has(error.name));
       if (!isOfPeer) this.#run.broke(error);
       this.#pair.destroy();
       return;

@@ -57,7 +57,7 @@ export class Leases {
     );
     if (revoked.size > 0) return revoked;
     const denied = outcomes.find((one) => one.status === 'rejected');
-    throw denied?.reason ?? new Error('the application\'s leases had already expired');
+    throw denied?.reason ?? new Error("the application's leases had already expired");
   }
 }
 

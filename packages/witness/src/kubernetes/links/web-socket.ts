@@ -146,7 +146,12 @@ function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
 function accept({ request, head }: Upgrade, protocol: string | undefined): WebSocket | undefined {
   const handleProtocols = (): string | false => protocol || false;
   let client: WebSocket | undefined;
-  new WebSocketServer({ ...settings, maxPayload: clientMessageBytesMax, noServer: true, handleProtocols }).handleUpgrade(
+  new WebSocketServer({
+    ...settings,
+    maxPayload: clientMessageBytesMax,
+    noServer: true,
+    handleProtocols,
+  }).handleUpgrade(
     request,
     request.socket,
     head,
@@ -157,6 +162,6 @@ function accept({ request, head }: Upgrade, protocol: string | undefined): WebSo
 
 /** With a code, as errors of connections have it: it is no bug of the proxy. */
 function broken(cause?: unknown): Error {
-  const error = new Error("the WebSocket connection to the API server failed", { cause });
+  const error = new Error('the WebSocket connection to the API server failed', { cause });
   return Object.assign(error, { code: 'ECONNRESET' });
 }

@@ -140,7 +140,8 @@ export class EtcdShim {
     for (const port of clientPortsOf(settings)) this.#options.proxy?.yieldPort(port);
     const moved = await wildcardsMoved(settings);
     const notes = Object.entries(moved).map(
-      ([name, urls]) => `changed --${name} to ${urls}, because the port is in use on another address`,
+      ([name, urls]) =>
+        `changed --${name} to ${urls}, because the port is in use on another address`,
     );
     const behind = await this.#putBehindProxy(server, settings, moved).catch((error: unknown) => {
       notes.push(...this.#unproxied(error));
