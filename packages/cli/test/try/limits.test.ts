@@ -20,9 +20,9 @@ it('does not parse an etcd configuration file above 1 MiB', () => {
 it('stops a listing whose output has grown above 256 MiB', async () => {
   const stdoutFile = join(home, 'stdout');
   // A sparse file stands in for the output.
-  const script = 'fs.ftruncateSync(1, 2 ** 28 + 1); setInterval(() => {}, 1000)';
+  const script = 'dd if=/dev/null of=stdout bs=1 seek=268435457 2>/dev/null; exec sleep 60';
 
-  const { code, isHung, output } = await runCommandUnderTest([process.execPath, '-e', script], {
+  const { code, isHung, output } = await runCommandUnderTest(['sh', '-c', script], {
     cwd: home,
     env: process.env,
     stdoutFile,
