@@ -13,6 +13,41 @@ import {
   portOption,
 } from './options.js';
 
+const details = `
+Corral starts a temporary etcd cluster and runs each test without a fault (the
+baseline run), then once per fault: a lost response, a refused or reordered
+request, an expired lease, a closed watch, a killed leader, an outage of all
+members or, with --kill, a crash of your process. A fault that exposes a bug is
+reported as a finding, with a command that reproduces it.
+
+Test runners:
+  go test, Ginkgo, pytest, unittest, node --test, vitest, jest, mocha, cargo
+  test and Maven run one test at a time, also when started by npm test. Any
+  other command runs as a whole, unless you list its tests with --list.
+
+Connecting:
+  Tests can read ETCD_ENDPOINTS, connect to localhost:2379 (if that port is
+  free), or start etcd from PATH. For anything else, use --port or --env.
+  Requests to CORRAL_DIRECT_ENDPOINTS get no faults: use it for test setup and
+  assertions.
+
+Kubernetes:
+  With --kubernetes, Corral injects faults into an operator's requests to the
+  API server, and compares the resulting objects with those of baseline runs.
+  The tests must start the operator, using envtest or the server in KUBECONFIG.
+
+Examples:
+  corral try -- go test ./...
+  corral try --port 4001 -- npm test
+  corral try --env 'ETCD_ADDRESS={host}:{port}' -- pytest
+  corral try --kubernetes -- go test ./controllers/...
+
+Exit codes:
+  0  every fault was survived, or its error was propagated to the test
+  1  the tests fail without faults, or never connect to the cluster
+  6  some runs need review, or too few faults produced a result
+  9  there is a finding that is not accepted in corral-try.json`;
+
 export function addTry(program: Command, context: Context, exit: (code: number) => void): void {
   addOutput(
     addTalk(
@@ -80,43 +115,7 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
       ),
     ),
   )
-    .addHelpText(
-      'after',
-      `
-Corral starts a temporary etcd cluster and runs each test without a fault (the
-baseline run), then once per fault: a lost response, a refused or reordered
-request, an expired lease, a closed watch, a killed leader, an outage of all
-members or, with --kill, a crash of your process. A fault that exposes a bug is
-reported as a finding, with a command that reproduces it.
-
-Test runners:
-  go test, Ginkgo, pytest, unittest, node --test, vitest, jest, mocha, cargo
-  test and Maven run one test at a time, also when started by npm test. Any
-  other command runs as a whole, unless you list its tests with --list.
-
-Connecting:
-  Tests can read ETCD_ENDPOINTS, connect to localhost:2379 (if that port is
-  free), or start etcd from PATH. For anything else, use --port or --env.
-  Requests to CORRAL_DIRECT_ENDPOINTS get no faults: use it for test setup and
-  assertions.
-
-Kubernetes:
-  With --kubernetes, Corral injects faults into an operator's requests to the
-  API server, and compares the resulting objects with those of baseline runs.
-  The tests must start the operator, using envtest or the server in KUBECONFIG.
-
-Examples:
-  corral try -- go test ./...
-  corral try --port 4001 -- npm test
-  corral try --env 'ETCD_ADDRESS={host}:{port}' -- pytest
-  corral try --kubernetes -- go test ./controllers/...
-
-Exit codes:
-  0  every fault was survived, or its error was propagated to the test
-  1  the tests fail without faults, or never connect to the cluster
-  6  some runs need review, or too few faults produced a result
-  9  there is a finding that is not accepted in corral-try.json`,
-    )
+    .addHelpText('after', details)
     .action(async (words: readonly string[], flags: TryFlags) =>
       exit(await (await import('../commands/try/try.js')).runTry(words, flags, context)),
     );
