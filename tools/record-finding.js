@@ -15,7 +15,13 @@ const page = join(folder, 'page.html');
 const foundCode = 9;
 
 try {
-  const only = ['--only', 'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost'];
+  // With --test, the report has a relative path instead of that of this checkout.
+  const only = [
+    '--test',
+    'jobs.test.js > each letter is sent',
+    '--only',
+    'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost',
+  ];
   const words = ['try', '--html', page, ...only, '--', 'node', '--test', 'jobs.test.js'];
   const { status } = spawnSync(join(root, 'packages/cli/bin/corral'), words, {
     cwd: join(root, 'examples/jobs/node'),
