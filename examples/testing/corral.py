@@ -72,7 +72,7 @@ class _Failure:
             hint = "a star in the name stands for any text"
             if self._answer["unwatched"]:
                 hint = "your program has to connect after the first fail_next to be hit"
-            raise AssertionError("no request '%s' came, so none failed: %s" % (name, hint))
+            raise AssertionError("no request '%s' was sent, so the fault was not injected: %s" % (name, hint))
 
     def __enter__(self):
         return self

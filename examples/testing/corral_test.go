@@ -58,7 +58,7 @@ func corralFailNext(t testing.TB, name, kind string, count ...int) (wait func())
 		if failure.Unwatched > 0 {
 			hint = "your program has to connect after the first corralFailNext to be hit"
 		}
-		t.Fatalf("no request %q came, so none failed: %s", name, hint)
+		t.Fatalf("no request %q was sent, so the fault was not injected: %s", name, hint)
 	}
 	t.Cleanup(func() { waitFor(time.Second) })
 	return func() { t.Helper(); waitFor(30 * time.Second) }

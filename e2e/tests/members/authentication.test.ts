@@ -80,7 +80,7 @@ describe("the sequence of etcd's authentication guide", () => {
       code: 0,
       stdout: 'Authentication Enabled\n',
       stderr:
-        'Warning: these v2 keys stay open through the role guest: /* (read, write). To protect them:\n' +
+        'Warning: these v2 keys remain accessible through the guest role: /* (read, write). To protect them:\n' +
         "  ETCDCTL_API=2 corral etcdctl -u root role revoke guest --path '/*' --readwrite\n",
     });
     expect(await etcdctl('--user=user0:123 put foo bar')).toEqual(printed('OK\n'));
@@ -141,7 +141,7 @@ describe('authentication in v3 alone', () => {
     const { code, stdout, stderr } = await etcdctl('auth enable', onV3);
 
     expect([code, stdout]).toEqual([0, 'Authentication Enabled\n']);
-    expect(stderr).toMatch(/^corral: all keys of the v2 API stay open/);
+    expect(stderr).toMatch(/^corral: all v2 keys remain unprotected/);
     expect(await anonymous('/v2/keys/foo')).toEqual([200]);
   });
 
@@ -167,15 +167,17 @@ describe('authentication in one API after the other', () => {
     const { code, stderr } = await etcdctl('auth enable', onV2);
 
     expect(code).toBe(0);
-    expect(stderr).toMatch(/all keys of the v3 API stay open.* Members can be changed through v3/);
-    expect(stderr).toContain('stay open through the role guest: /pub/* (read).');
+    expect(stderr).toMatch(/all v3 keys remain unprotected.* Members can be changed through v3/);
+    expect(stderr).toContain('remain accessible through the guest role: /pub/* (read).');
   });
 
   it('still warns of guests when their role takes a password to read', async () => {
     const { code, stderr } = await etcdctl('auth enable', onV3);
 
     expect(code).toBe(0);
-    expect(stderr).toMatch(/^corral: the v2 keys of the role guest stay open/);
+    expect(stderr).toMatch(
+      /^corral: the v2 keys that the guest role can access remain unprotected/,
+    );
     expect(stderr).toMatch(/ETCDCTL_API=2 corral etcdctl.* -u root role get guest\n/);
   });
 });

@@ -85,7 +85,9 @@ describe.runIf(isHere)('corral run --kubernetes', () => {
     const { code, stderr } = await corralIn(newFolder(), words);
 
     expect(code, stderr).toBe(1);
-    expect(stderr).toContain("only earlier runs sent requests to Corral's API server");
+    expect(stderr).toContain(
+      "this run sent no requests to Corral's API server, although earlier runs did",
+    );
   });
 
   it('says nothing of requests without --fault', async () => {

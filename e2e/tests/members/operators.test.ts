@@ -51,9 +51,9 @@ describe.runIf(isHere)('with an API server', () => {
 });
 
 it.each([
-  [['run', '--controllers'], 'add --kubernetes'],
-  [['try', '--kubernetes', '--tls'], 'always speaks TLS'],
-  [['try', '--operator', 'shop'], 'add --kubernetes'],
+  [['run', '--controllers'], 'requires --kubernetes'],
+  [['try', '--kubernetes', '--tls'], 'always uses TLS'],
+  [['try', '--operator', 'shop'], 'requires --kubernetes'],
   [['try', '--kubernetes', '--only', 'a#1=no-leader'], 'stale-cache'],
 ])('refuses %j before it boots anything', async (words, why) => {
   const { code, stderr } = await corralIn(newFolder(), [...words, '--', 'true']);

@@ -128,7 +128,7 @@ describe.runIf(runtimes.includes('docker'))('containers of two nodes', () => {
     );
     // It returns, as a boot does.
     await sh('w1', 'docker stop echo && rm /run/flannel/subnet.env && systemctl restart flanneld');
-    await flanneld(world, 'w1', /^active: waits for the configuration/);
+    await flanneld(world, 'w1', /^active: waiting for the network configuration/);
     const taken = '{"PublicIP":"10.255.0.1","BackendType":"vxlan"}';
     await client.keys.set(`/coreos.com/network/subnets/${before}.0-24`, taken);
     await client.keys.set(config, '{"Network":"10.1.0.0/16","Backend":{"Type":"vxlan"}}');
@@ -178,5 +178,5 @@ it('a node that is plain processes has a subnet, and refuses to route on its mac
   await world.run('n1', ['sh', '-c', again]);
 
   expect(subnet).toMatch(/^FLANNEL_SUBNET=10\.1\.\d+\.1\/24$/m);
-  await flanneld(world, 'n1', /^active: .*this node shares the network of its machine/);
+  await flanneld(world, 'n1', /^active: .*this node shares the network of the host/);
 });

@@ -50,7 +50,7 @@ it('tests a program on a machine that has nothing but the archive', async ({ ski
     expect.stringMatching(/^killed n\d \(leader$/),
     'OK',
     'world',
-    '1 finding, from 1 of 1 fault',
+    '1 finding, caused by 1 of 1 fault',
     '[]',
     '',
   ]);

@@ -132,7 +132,7 @@ describe('check', () => {
 
     expect(piped).toMatchObject({ code: 8, stderr: '' });
     expect(piped.stdout).toMatch(
-      /^stdin:2:11 {2}error: the byte 0xE9 is no UTF-8.*\n\nstdin is not valid/,
+      /^stdin:2:11 {2}error: the byte 0xE9 is not valid UTF-8.*\n\nstdin is not valid/,
     );
     expect([folder.code, folder.stderr]).toEqual([
       8,

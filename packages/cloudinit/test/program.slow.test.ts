@@ -174,7 +174,8 @@ describe('a file as editors save it', () => {
     const validated = await withFile(bytes, validate);
     const applied = await withFile(bytes, apply);
 
-    const why = /^\S+\/user-data: line 5, column 17: the byte 0xFC is no UTF-8\. Save the file/;
+    const why =
+      /^\S+\/user-data: line 5, column 17: the byte 0xFC is not valid UTF-8\. Save the file/;
     expect([validated.stderr, applied.stderr]).toEqual([
       expect.stringMatching(why),
       expect.stringMatching(why),

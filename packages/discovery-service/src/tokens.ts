@@ -31,7 +31,8 @@ export function isRegistration(value: string): boolean {
 }
 
 export type SizeResult =
-  { readonly ok: true; readonly size: bigint } | { readonly ok: false; readonly message: string };
+  | { readonly ok: true; readonly size: bigint }
+  | { readonly ok: false; readonly message: string };
 
 const sizeMax = 100n;
 

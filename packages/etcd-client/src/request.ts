@@ -76,7 +76,8 @@ export type OpenAnswer = {
 };
 
 export type OpenResult =
-  ({ readonly ok: true } & OpenAnswer) | { readonly ok: false; readonly failure: HttpFailure };
+  | ({ readonly ok: true } & OpenAnswer)
+  | { readonly ok: false; readonly failure: HttpFailure };
 
 type Opened = Extract<OpenResult, { ok: true }> | (Extract<OpenResult, { ok: false }> & Stale);
 

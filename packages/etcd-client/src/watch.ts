@@ -63,7 +63,8 @@ async function currentIndex(
 
 /** An event, or the index up to which this long poll has certainly found none (0: nothing known). */
 type Outcome =
-  { readonly event: KeyResponse } | { readonly event: undefined; readonly seenIndex: number };
+  | { readonly event: KeyResponse }
+  | { readonly event: undefined; readonly seenIndex: number };
 
 /** One long poll. */
 async function nextEvent(

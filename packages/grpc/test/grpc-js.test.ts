@@ -15,13 +15,8 @@ function grpcJsClient(port: number): Client & Disposable {
 function unary(client: Client, path: string, request: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const deadline = new Date(Date.now() + 30_000);
-    client.makeUnaryRequest(
-      path,
-      asIs,
-      asIs,
-      Buffer.from(request),
-      { deadline },
-      (error, answer) => (error === null ? resolve(String(answer)) : reject(error)),
+    client.makeUnaryRequest(path, asIs, asIs, Buffer.from(request), { deadline }, (error, answer) =>
+      error === null ? resolve(String(answer)) : reject(error),
     );
   });
 }

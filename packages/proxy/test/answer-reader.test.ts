@@ -85,7 +85,10 @@ describe('an answer', () => {
       'longer than its declared size',
     ],
     ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\na', 'does not end with CRLF'],
-    ['HTTP/1.1 200 OK\r\nTransfer-Encoding : chunked\r\nContent-Length: 1\r\n\r\n', 'a header is malformed'],
+    [
+      'HTTP/1.1 200 OK\r\nTransfer-Encoding : chunked\r\nContent-Length: 1\r\n\r\n',
+      'a header is malformed',
+    ],
     ['HTTP/1.1 200 OK\r\nX-A: 1\nX-B: 2\r\n\r\n', 'a header is malformed'],
     ['HTTP/1.1 200 OK\r\nnonsense\r\n\r\n', 'a header is malformed'],
   ])('%j is refused', (text, why) => {

@@ -32,4 +32,5 @@ export type Command =
   | { readonly kind: 'expire'; readonly now: number };
 
 export type CommandResult =
-  { readonly ok: true; readonly event: Event } | { readonly ok: false; readonly error: StoreError };
+  | { readonly ok: true; readonly event: Event }
+  | { readonly ok: false; readonly error: StoreError };

@@ -103,7 +103,8 @@ class Pair {
   #model = new NaiveStore(12);
   #watchers: { readonly real: RealWatcher; readonly model: NaiveWatcher }[] = [];
   #snapshot:
-    { readonly pull: ReturnType<Store['beginSnapshot']>; readonly of: NaiveStore } | undefined;
+    | { readonly pull: ReturnType<Store['beginSnapshot']>; readonly of: NaiveStore }
+    | undefined;
   #chunks: Uint8Array[] = [];
   #listings: { readonly reading: Reading; readonly expected: NaiveAnswer }[] = [];
 

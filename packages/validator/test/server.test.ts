@@ -72,8 +72,8 @@ describe('visitors', () => {
   });
 
   it.each([
-    ['of another origin', '127.0.0.1', 'http://127.0.0.2', 'pages of other origins may not ask'],
-    ['of no origin', '127.0.0.1', 'null', 'pages of other origins may not ask'],
+    ['of another origin', '127.0.0.1', 'http://127.0.0.2', 'cross-origin requests are not allowed'],
+    ['of no origin', '127.0.0.1', 'null', 'cross-origin requests are not allowed'],
     [
       'with a name of their own',
       'evil.example',

@@ -41,7 +41,7 @@ export async function runOnOldNodes(
         (error: unknown) => error as Ran,
       );
       const { code, stdout, stderr } = ran;
-      const right = `Corral needs Node 20.19 or later, and this is ${version} (${node}): install a later one, or put its folder first on PATH\n`;
+      const right = `Corral needs Node 20.19 or later, and this is ${version} (${node}): install a newer version, or put its directory first on PATH\n`;
       return { code, stdout, stderr, right };
     }),
   );

@@ -75,7 +75,7 @@ export const damage: readonly Row[] = [
     run: (stage) =>
       damaged(
         stage,
-        /no valid snapshot .* covers what came before|are missing/,
+        /no valid snapshot .* covers the earlier entries|are missing/,
         (folder) => rmSync(segmentsOf(folder)[0] ?? ''),
         { mebibytes: 10 },
       ),

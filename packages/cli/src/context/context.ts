@@ -29,7 +29,8 @@ export type Context = {
   readonly signal: AbortSignal;
   /** Asks the person at the keyboard; absent where there is none. */
   readonly ask?:
-    ((question: string, how?: { readonly isSecret?: boolean }) => Promise<string>) | undefined;
+    | ((question: string, how?: { readonly isSecret?: boolean }) => Promise<string>)
+    | undefined;
   /** Others see the words of a command line in lists of processes: from now on no more. */
   readonly hideWords?: (() => void) | undefined;
   /** Ctrl-C says `undoing`, in a sentence; a second one leaves at once, and says how to go on. Undefined: nothing is left to undo. */

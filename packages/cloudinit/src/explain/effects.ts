@@ -9,7 +9,14 @@ import { isShippedUser, keyName, rightsOf } from './step-words.js';
 import { unitPlace } from './unit-place.js';
 
 export type EffectKind =
-  'hostname' | 'user' | 'ssh-key' | 'file' | 'unit' | 'drop-in' | 'setting' | 'order';
+  | 'hostname'
+  | 'user'
+  | 'ssh-key'
+  | 'file'
+  | 'unit'
+  | 'drop-in'
+  | 'setting'
+  | 'order';
 
 export type Effect = {
   readonly kind: EffectKind;

@@ -4,7 +4,8 @@ import { errorMessage, systemErrorCode } from '@corral/kit';
 import { inMebibytes, limits } from './limits.js';
 
 export type ContentResult =
-  { readonly ok: true; readonly bytes: Buffer } | { readonly ok: false; readonly reason: string };
+  | { readonly ok: true; readonly bytes: Buffer }
+  | { readonly ok: false; readonly reason: string };
 
 const filesComplaint = `the files unpack to more than ${inMebibytes(limits.unpackedBytes)}`;
 

@@ -31,10 +31,10 @@ describe('a call to the keeper', () => {
 
   it.each([
     ['act', { node: 'n1', action: 'explode' }, 'one of start stop restart reboot as "action"'],
-    ['act', { action: 'stop' }, 'needs a text as "node" to act, and got null'],
+    ['act', { action: 'stop' }, 'needs a string as "node" for act, but got null'],
     ['shutdown', { remove: 'no' }, 'needs true or false as "remove"'],
     ['inject', { spec: { kind: 'cut' } }, '"links" must be a list'],
-    ['dev', { component: 'kv-raft', nodes: 'n1' }, 'a list of texts as "nodes"'],
+    ['dev', { component: 'kv-raft', nodes: 'n1' }, 'a list of strings as "nodes"'],
     ['upgrade', {}, 'an object as "system"'],
   ])('%s is refused with %j', async (call, words, message) => {
     await expect(ask(call, words)).rejects.toThrow(message);

@@ -7,7 +7,9 @@ export type Bytes = string | Uint8Array;
 
 /** One key, all that begin with `prefix`, or all from `from` on, up to `to`, which is no longer one of them. */
 export type Range =
-  Bytes | { readonly prefix: Bytes } | { readonly from: Bytes; readonly to?: Bytes };
+  | Bytes
+  | { readonly prefix: Bytes }
+  | { readonly from: Bytes; readonly to?: Bytes };
 
 export type KeyValue = {
   readonly key: string;

@@ -7,7 +7,16 @@
  * - `bytes`: latin1 text, one character a byte; `text`: UTF-8
  */
 export type Kind =
-  'int' | 'uint' | 'uint32' | 'id' | 'uid' | 'bool' | 'enum' | 'bytes' | 'text' | 'message';
+  | 'int'
+  | 'uint'
+  | 'uint32'
+  | 'id'
+  | 'uid'
+  | 'bool'
+  | 'enum'
+  | 'bytes'
+  | 'text'
+  | 'message';
 
 export type Field<T = unknown> = {
   readonly number: number;

@@ -48,11 +48,17 @@ it.each([
 });
 
 it.each([
-  [{ host: 'evil.example.net' }, 'does not know itself as evil.example.net: use its IP address'],
-  [{ host: 'core-01.example.net' }, 'does not know itself as core-01.example.net'],
-  [{ host: 'other.example.org' }, 'does not know itself as other.example.org'],
-  [{ host: '127.0.0.1', origin: 'http://evil.example.net' }, 'pages of other origins may not ask'],
-  [{ host: '127.0.0.1', origin: 'null' }, 'pages of other origins may not ask'],
+  [
+    { host: 'evil.example.net' },
+    'evil.example.net is not allowed by this server: use its IP address',
+  ],
+  [{ host: 'core-01.example.net' }, 'core-01.example.net is not allowed by this server'],
+  [{ host: 'other.example.org' }, 'other.example.org is not allowed by this server'],
+  [
+    { host: '127.0.0.1', origin: 'http://evil.example.net' },
+    'cross-origin requests are not allowed',
+  ],
+  [{ host: '127.0.0.1', origin: 'null' }, 'cross-origin requests are not allowed'],
 ])('a page may neither read nor change them: %j', async (headers, why) => {
   const { url, handled } = await start();
 

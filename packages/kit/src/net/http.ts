@@ -12,6 +12,7 @@ import type * as https from 'node:https';
 import type { LookupFunction, Socket } from 'node:net';
 import { connect as tlsConnect, createSecureContext } from 'node:tls';
 import type { SecureContext } from 'node:tls';
+import { TooLargeError } from '../files/limited.js';
 import { withoutPassword } from '../text/words.js';
 import type { DialMap } from './dial.js';
 import { serverIdentity, unbracketed } from './hosts.js';
@@ -261,9 +262,8 @@ async function readBody(
   for await (const chunk of response) {
     bytes += (chunk as Buffer).length;
     if (bytes > bytesMax) {
-      throw new Error(
-        `the response from ${words.service} is larger than the limit of ${bytesMax / 2 ** 20} MiB`,
-      );
+      const cause = new TooLargeError(bytesMax);
+      throw new Error(`the response from ${words.service} is ${cause.message}`, { cause });
     }
     chunks.push(chunk as Buffer);
   }

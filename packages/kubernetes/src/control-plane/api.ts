@@ -47,7 +47,8 @@ export class KubernetesApi {
   /** With `front`, the certificate of the witness, it is an administrator of any server that trusts the witness. */
   constructor(
     options: { readonly url: string; readonly ca: string } & (
-      { readonly token: string } | { readonly front: Certificate }
+      | { readonly token: string }
+      | { readonly front: Certificate }
     ),
   ) {
     this.url = options.url;

@@ -37,7 +37,8 @@ export type Replay = {
   };
   /** Bytes behind the tail that a crash left; they must be cleared before the log is used. */
   readonly torn:
-    { readonly path: string; readonly offset: number; readonly bytes: number } | undefined;
+    | { readonly path: string; readonly offset: number; readonly bytes: number }
+    | undefined;
 };
 
 type State = {

@@ -12,7 +12,8 @@ import type { RequestFailure } from './backend.js';
 import type { MemberMetrics } from './member-metrics.js';
 
 export type ReadOutcome =
-  { readonly ok: true } | { readonly ok: false; readonly failure: RequestFailure };
+  | { readonly ok: true }
+  | { readonly ok: false; readonly failure: RequestFailure };
 
 /** Reads that share rounds. */
 export interface Reads {

@@ -167,7 +167,7 @@ export const dataFolder: readonly Mutant[] = [
     rule: 'S16',
     does: 'accepts a log in which the term decreases',
     file: 'kv-raft/src/disk/replay.ts',
-    from: "if (hardState.term < state.hardState.term) throw new Error('the term goes backwards');",
+    from: "if (hardState.term < state.hardState.term) throw new Error('the term decreases');",
     to: '',
     judge: 'tests',
     tests: recovery,

@@ -18,7 +18,8 @@ export type MvccError =
 
 export type Refused<Why = MvccError> = { readonly ok: false; readonly error: Why };
 export type Result<Response, Why = MvccError> =
-  { readonly ok: true; readonly response: Response } | Refused<Why>;
+  | { readonly ok: true; readonly response: Response }
+  | Refused<Why>;
 
 export function refused<Why = MvccError>(error: Why): Refused<Why> {
   return { ok: false, error };

@@ -18,7 +18,13 @@ const patienceMs = 20_000;
 /** Why a test gets no faults, or no more. */
 export type Aside = {
   readonly reason:
-    'fails-alone' | 'flaky' | 'racy' | 'retried' | 'skipped' | 'not-run' | 'too-slow';
+    | 'fails-alone'
+    | 'flaky'
+    | 'racy'
+    | 'retried'
+    | 'skipped'
+    | 'not-run'
+    | 'too-slow';
   readonly shown: Attempt;
 };
 

@@ -53,10 +53,22 @@ export interface UnitManager extends UnitSetup {
 export type JobResult = 'done' | 'failed' | 'skipped' | 'timeout' | 'canceled' | 'dependency';
 
 export type LoadState =
-  'stub' | 'loaded' | 'not-found' | 'bad-setting' | 'error' | 'merged' | 'masked';
+  | 'stub'
+  | 'loaded'
+  | 'not-found'
+  | 'bad-setting'
+  | 'error'
+  | 'merged'
+  | 'masked';
 
 export type ActiveState =
-  'active' | 'reloading' | 'inactive' | 'failed' | 'activating' | 'deactivating' | 'maintenance';
+  | 'active'
+  | 'reloading'
+  | 'inactive'
+  | 'failed'
+  | 'activating'
+  | 'deactivating'
+  | 'maintenance';
 
 /** The unit that a timer, a path or a socket starts, and when; in milliseconds since the Unix epoch. */
 export type Trigger = {

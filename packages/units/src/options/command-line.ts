@@ -106,9 +106,8 @@ export function expandWords(
   return words.flatMap((word) => {
     const whole = /^\$([A-Za-z_]\w*)$/.exec(word);
     if (whole !== null) return splitLoosely(environment[whole[1] ?? ''] ?? '');
-    const expanded = word.replace(
-      /\$\$|\$\{([A-Za-z_]\w*)\}/g,
-      (match, name: string | undefined) => (match === '$$' ? '$' : (environment[name ?? ''] ?? '')),
+    const expanded = word.replace(/\$\$|\$\{([A-Za-z_]\w*)\}/g, (match, name: string | undefined) =>
+      match === '$$' ? '$' : (environment[name ?? ''] ?? ''),
     );
     return [expanded];
   });

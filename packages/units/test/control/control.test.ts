@@ -101,9 +101,9 @@ describe('a program of a node', () => {
 
   it.each([
     ['another call', 'constructor', {}, 'no call constructor'],
-    ['no words', 'start', {}, 'needs a text as "unit" to start, and got null'],
-    ['no text', 'start', { unit: ['a.service'] }, 'needs a text as "unit"'],
-    ['no number', 'read-log', { unit: 'a.service', from: 0.5 }, 'needs a whole number as "from"'],
+    ['no words', 'start', {}, 'needs a string as "unit" for start, but got null'],
+    ['no text', 'start', { unit: ['a.service'] }, 'needs a string as "unit"'],
+    ['no number', 'read-log', { unit: 'a.service', from: 0.5 }, 'needs an integer as "from"'],
     ['a path', 'read-log', { unit: '../a.service', from: 0 }, 'is not a valid unit name'],
   ])('that sends %s is told so', async (_what, method, params, message) => {
     await using node = await served();

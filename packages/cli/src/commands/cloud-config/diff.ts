@@ -72,7 +72,8 @@ function renderChanges({ before, after, changes }: FileDifference, context: Cont
   const paint = { '+': c.green, '-': c.red, '~': c.yellow, '@': c.cyan, ' ': c.dim };
   const painted = (line: string): string => {
     const known = paint[line.charAt(0) as keyof typeof paint] as
-      ((text: string) => string) | undefined;
+      | ((text: string) => string)
+      | undefined;
     return known?.(line) ?? line;
   };
   const lines = changes.flatMap((change) => [

@@ -28,7 +28,7 @@ it('is waited for until the time is up', async () => {
 
   await expect(waited).rejects.toMatchObject({ code: 'E_TIMEOUT' });
   await expect(waited).rejects.toThrow(
-    /now: the store is not responding: .+ answered 400: not now/,
+    /now: the store is not responding: .+ responded with status 400: not now/,
   );
   expect(asked()).toBeGreaterThan(4);
 });

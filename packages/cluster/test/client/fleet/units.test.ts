@@ -76,7 +76,7 @@ describe('a unit of fleet', () => {
   it('that fits nowhere says why for each node, by its name', () => {
     const { why } = unitIn(snapshotOf(undefined, 'MachineMetadata=disk=ssd\n'));
 
-    expect(why).toMatch(/^no machine can take it\. n1, w1: MachineMetadata= asks for disk=ssd/);
+    expect(why).toMatch(/^no machine can run it\. n1, w1: MachineMetadata= requires disk=ssd/);
   });
 
   it.each<[TargetState, string | undefined, string, boolean]>([

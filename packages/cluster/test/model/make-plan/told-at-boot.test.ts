@@ -29,7 +29,7 @@ it('tells what the node will not be, and leaves the rest to a check', () => {
   const { warnings } = makePlan({ ...spec, cloudConfigs }, given);
 
   expect(warnings.map((one) => one.text).filter((one) => /:\d+:\d+ /.test(one))).toEqual([
-    'a.yaml:3:1 "hostname" stands in line 2 too: only this value counts; leave one of them out',
-    "a.yaml:17:18 420 gives the mode 0420; 420 is 0644 as a decimal number: write '0644'",
+    'a.yaml:3:1 "hostname" also appears on line 2: only this value is used; remove one of them',
+    "a.yaml:17:18 420 sets the mode 0420; 420 is 0644 as a decimal number: write '0644'",
   ]);
 });

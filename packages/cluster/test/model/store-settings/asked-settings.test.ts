@@ -93,7 +93,7 @@ describe('a setting of the cluster', () => {
 
   it.each([
     [{ 'max-txn-op': 64 }, /^--set max-txn-op=64: .* did you mean max-txn-ops\?$/],
-    [{ 'max-txn-ops': 'many' }, /^--set max-txn-ops=many: must be a whole number from 0 on$/],
+    [{ 'max-txn-ops': 'many' }, /^--set max-txn-ops=many: must be a non-negative integer$/],
     [{ 'data-dir': '/tmp' }, /^--set data-dir=\/tmp: this setting is different for each member$/],
     [{ 'enable-v3': false }, /enable-v3=false: must be true: the v3 API can only be disabled/],
     [{ ETCD_ENABLE_V3: '1' }, /enable-v3=1: must be true: the v3 API can only be disabled/],
@@ -109,7 +109,7 @@ describe('a setting of the cluster', () => {
   });
 
   it('that has no effect is named, with the reason', () => {
-    const text = '--set backend-batch-limit=5 has no effect: keys are in memory';
+    const text = '--set backend-batch-limit=5 has no effect: Corral has no bbolt database';
 
     expect(plan({ 'backend-batch-limit': 5 }).warnings).toContainEqual({
       text: expect.stringContaining(text) as string,
@@ -140,7 +140,9 @@ describe('a setting in a cloud-config', () => {
     ],
     [
       ['Environment=ETCD_LOGGER=capnslog'],
-      ['c.yaml:14 ETCD_LOGGER=capnslog has no effect: the log is JSON, line by line'],
+      [
+        'c.yaml:14 ETCD_LOGGER=capnslog has no effect: Corral has only one logger, which writes JSON lines',
+      ],
     ],
   ])('%j: %j', (lines, warnings) => {
     expect(warningsOf(lines)).toEqual(warnings);
@@ -148,7 +150,7 @@ describe('a setting in a cloud-config', () => {
 
   it('with a wrong value is refused, with its place', () => {
     expect(() => warningsOf(['Environment=ETCD_SNAPSHOT_COUNT=many'])).toThrow(
-      'c.yaml:14 ETCD_SNAPSHOT_COUNT=many: must be a whole number from 0 on',
+      'c.yaml:14 ETCD_SNAPSHOT_COUNT=many: must be a non-negative integer',
     );
   });
 

@@ -31,8 +31,11 @@ describe('a central cloud-config', () => {
   it.each([
     ['https://discovery.etcd.io/<token>', '<token> was never filled in'],
     ['TOKEN', 'TOKEN was never filled in'],
-    ['https://discovery.etcd.io/', 'the URL ends without a token'],
-    ['https://discovery.etcd.io/new?size=3', 'this URL makes tokens, and has none itself'],
+    ['https://discovery.etcd.io/', 'the URL has no token'],
+    [
+      'https://discovery.etcd.io/new?size=3',
+      'this URL creates tokens: use the URL that it returns',
+    ],
   ])('whose discovery is %s gets a token of the cluster, and its line is told', (url, flaw) => {
     const central = file('c', [`discovery: ${url}`, 'listen-client-urls: http://0.0.0.0:2379']);
     const { plan, said } = planned({ cloudConfigs: { central } });
@@ -199,16 +202,16 @@ describe('what a boot will leave out is told before it, once and with its place:
   it.each([
     [
       'users: [{name: demo, coreos_ssh_import_github: someone}]',
-      'c.yaml:5:22 these SSH keys are fetched when a node boots: without a network it gets none; put the keys into ssh-authorized-keys',
+      'c.yaml:5:22 these SSH keys are fetched at boot, which fails without network access; put the keys in ssh-authorized-keys',
     ],
     ['write_files: [{content: a}]', 'c.yaml:5:15 this file has no path'],
     [
       'write_files: [{path: /etc/, content: a}]',
-      'c.yaml:5:22 "/etc/" is no path of a file; give path: /DIR/NAME',
+      'c.yaml:5:22 "/etc/" is not a file path; use path: /DIR/NAME',
     ],
     [
       'manage_etc_hosts: all',
-      'c.yaml:5:19 there is no "all" for manage_etc_hosts; it is localhost, or left out',
+      'c.yaml:5:19 "all" is not a valid value for manage_etc_hosts; use localhost, or remove the key',
     ],
   ])('%s', (line, warning) => {
     const { text } = file('c', ['discovery: https://discovery.etcd.io/abc']);
@@ -224,7 +227,7 @@ describe('what a boot will leave out is told before it, once and with its place:
     const { said } = planned({ central: 1, cloudConfigs: { central } });
 
     expect(said.filter((one) => one.startsWith('c.yaml:5'))).toEqual([
-      'c.yaml:5:18 "a/b" is no name of a unit: it is left out; give a file name, without "/"',
+      'c.yaml:5:18 "a/b" is not a valid unit name, so the unit is skipped; use a file name without "/"',
     ]);
   });
 
@@ -233,7 +236,7 @@ describe('what a boot will leave out is told before it, once and with its place:
     const { said } = planned({ central: 1, cloudConfigs: { central: { file: 'c.yaml', text } } });
 
     expect(said.filter((one) => one.startsWith('c.yaml:4'))).toEqual([
-      "c.yaml:4 x is no URL: the nodes use this cluster's own discovery token instead",
+      "c.yaml:4 x is not a URL: the nodes use this cluster's own discovery token instead",
     ]);
   });
 });

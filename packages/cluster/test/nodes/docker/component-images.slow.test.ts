@@ -191,7 +191,7 @@ describe.runIf(engine !== undefined)('a component image', () => {
 
       const { code, log } = await ended(run);
 
-      expect(log).toContain('this machine is no CoreOS node');
+      expect(log).toContain('this machine is not a CoreOS node');
       expect(code).toBe(1);
     },
     minutes,

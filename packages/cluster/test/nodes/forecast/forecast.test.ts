@@ -42,7 +42,7 @@ coreos:
     ]);
     const [limited] = units.filter(({ name }) => name === 'a.service');
     expect(limited?.warnings).toEqual([
-      expect.stringMatching(/^\/etc\/systemd\/system\/a\.service:5: CPUQuota= .*cannot imitate/),
+      expect.stringMatching(/^\/etc\/systemd\/system\/a\.service:5: CPUQuota= .*do not support it/),
     ]);
     expect(readdirSync(tmpdir()).filter((name) => name.startsWith('corral-forecast-'))).toEqual([]);
   });

@@ -87,7 +87,7 @@ describe('a node that is a folder', () => {
     await open().run(['sh', '-c', 'journalctl -u a'], ends);
 
     const answer =
-      /^the units of this node are out of reach at .*\/n1\/inside\/own\/units\/socket: /gm;
+      /^cannot reach the unit supervisor of this node at .*\/n1\/inside\/own\/units\/socket: /gm;
     expect(ends.err().match(answer)).toHaveLength(2);
   });
 

@@ -23,7 +23,7 @@ export function describeLife(
 
       await until('the simple one to end', async () => (await unit('simple'))?.state === 'failed');
       expect((await unit('code'))?.reason).toBe('/bin/sh exited with 7');
-      expect((await unit('signal'))?.reason).toBe('/bin/sh ended by SIGUSR1');
+      expect((await unit('signal'))?.reason).toBe('/bin/sh killed by SIGUSR1');
       expect((await unit('simple'))?.reason).toBe('exited with 143');
       expect((await unit('none'))?.reason).toContain('/opt/bin/none');
       expect((await unit('none'))?.state).toBe('failed');
@@ -163,7 +163,9 @@ export function describeLife(
       expect(log('pre')).toBe('0\n500\n');
       expect(await unit('nobody')).toMatchObject({
         state: 'failed',
-        reason: expect.stringMatching(/User=unheard is not on this node \(217\/USER\)/) as string,
+        reason: expect.stringMatching(
+          /User=unheard does not exist on this node \(217\/USER\)/,
+        ) as string,
       });
     });
   });

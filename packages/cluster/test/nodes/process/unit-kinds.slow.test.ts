@@ -47,6 +47,6 @@ it('the units of one cloud-config start others by time, by path and by traffic',
   }
   expect(told.get('data.mount')).toEqual({
     state: 'skipped',
-    reason: 'plain processes cannot mount file systems; use --runtime docker',
+    reason: 'process nodes cannot mount file systems; use --runtime docker',
   });
 });

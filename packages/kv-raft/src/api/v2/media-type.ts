@@ -1,7 +1,8 @@
 // Content-Types as Go's mime.ParseMediaType reads them, with its errors: they end up in answers.
 
 export type MediaTypeResult =
-  { readonly ok: true; readonly type: string } | { readonly ok: false; readonly message: string };
+  | { readonly ok: true; readonly type: string }
+  | { readonly ok: false; readonly message: string };
 
 const notParameter: MediaTypeResult = { ok: false, message: 'mime: invalid media parameter' };
 /** RFC 1521 and RFC 2045: a token is of ASCII without blanks and tspecials. */

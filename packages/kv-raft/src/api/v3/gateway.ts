@@ -62,7 +62,8 @@ export function makeGateway(
     const rpc = rpcs[name] as unknown as AnyRpc;
     const unary = (calls.unary as Readonly<Record<string, unknown>>)[name] as AnyUnary;
     const stream = (calls.streams as Readonly<Record<string, unknown>>)[name] as
-      AnyStream | undefined;
+      | AnyStream
+      | undefined;
     const observer = observe?.(rpc.path);
     let code: number = grpcStatus.ok;
     const failed = (error: unknown): Failure => {

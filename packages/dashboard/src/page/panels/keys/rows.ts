@@ -40,7 +40,10 @@ export function rowsOf(
 
 /** The effect of a key of the keyboard, as in the tree view pattern of ARIA. */
 export type Step =
-  { readonly go: string } | { readonly open: string } | { readonly close: string } | undefined;
+  | { readonly go: string }
+  | { readonly open: string }
+  | { readonly close: string }
+  | undefined;
 
 export function stepFor(
   pressed: string,
