@@ -37,7 +37,7 @@ describe('a fixed program', () => {
     ['alarm', 'a finding', broken('refused')],
     ['unproven', 'nothing tried', played(6, { verdict: 'untested' })],
     ['unproven', 'too little tried', played(6, { verdict: 'untested', survived })],
-    ['unproven', 'every error passed up', played(0, { verdict: 'passed-up', passedUp })],
+    ['unproven', 'every error propagated', played(0, { verdict: 'passed-up', passedUp })],
     ['found', 'some faults survived', played(0, { verdict: 'passed-up', passedUp, survived })],
   ])('gives %s with %s', (result, _, fixed) => {
     expect(judge(program, broken('answer-lost'), fixed)).toBe(result);
@@ -46,7 +46,7 @@ describe('a fixed program', () => {
   it('shows every rank in the table', () => {
     const trial = played(6, { verdict: 'untested', survived, passedUp, toReview: passedUp });
     expect(textOf(trial)).toBe(
-      '1 survived; 1 to review; 1 passed up; verdict untested, exit code 6',
+      '1 survived; 1 to review; 1 propagated; verdict untested, exit code 6',
     );
   });
 });

@@ -29,8 +29,8 @@ export function textOf(trial: Trial): string {
     ...found,
     `${survived} survived`,
     ...(toReview === 0 ? [] : [`${toReview} to review`]),
-    ...(passedUp === 0 ? [] : [`${passedUp} passed up`]),
-    ...(open.length === 0 ? [] : [`no clear result: ${open.join(', ')}`]),
+    ...(passedUp === 0 ? [] : [`${passedUp} propagated`]),
+    ...(open.length === 0 ? [] : [`inconclusive: ${open.join(', ')}`]),
     `verdict ${verdict}, exit code ${exitCode}`,
   ].join('; ');
 }

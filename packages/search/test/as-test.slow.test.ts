@@ -138,9 +138,7 @@ describe.each(here.filter(({ command }) => command !== 'make'))(
 
       const { stdout, stderr } = (await runIn(language, url)) as Record<string, string>;
 
-      expect(`${stdout}${stderr}`).toMatch(
-        /no request .* (came, so none failed|was sent, so the fault was not injected)/,
-      );
+      expect(`${stdout}${stderr}`).toMatch(/no request .* was sent, so the fault was not injected/);
     });
   },
 );
