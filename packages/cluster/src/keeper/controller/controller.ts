@@ -34,12 +34,7 @@ import type {
 } from '../../model/runtime/runtime.js';
 import { renewNode } from '../../model/make-plan/renew.js';
 import { isElecting, judge, leaderOf } from '../../model/status/status.js';
-import type {
-  ClusterStatus,
-  NodeStatus,
-  OtherMember,
-  StepTiming,
-} from '../../model/status/status.js';
+import type { ClusterStatus, NodeStatus, StepTiming } from '../../model/status/status.js';
 import { Upgrades } from '../upgrade/upgrades.js';
 import type { NewSystem } from '../upgrade/system-change.js';
 import type { UpgradePlan } from '../upgrade/upgrade-plan.js';
@@ -259,13 +254,7 @@ export class Controller {
       }),
     );
     const plans = looks.map(({ handle }) => handle.plan);
-    const silent = plans.filter(({ name }) => views.get(name) === noView);
-    const [otherMembers, removed]: readonly [readonly OtherMember[], readonly string[]] = withOthers
-      ? await Promise.all([
-          this.#members.findOthers(plans, nodes),
-          this.#members.findRemoved(silent, nodes),
-        ])
-      : [[], []];
+    const otherMembers = withOthers ? await this.#members.findOthers(plans, nodes) : [];
     const alarms = alarmsIn(views);
     const { token, size } = this.#plan;
     const { runtime } = this.#options;
@@ -279,7 +268,7 @@ export class Controller {
       ...judge(nodes, otherMembers, alarms),
       leader: this.#leader,
       discovery: discovery.url === undefined ? null : { url: discovery.url, token, size },
-      nodes: nodes.map((node) => (removed.includes(node.name) ? { ...node, removed: true } : node)),
+      nodes,
       ...(otherMembers.length === 0 ? {} : { otherMembers }),
       ...(alarms.length === 0 ? {} : { alarms }),
       timings: this.#timings,

@@ -95,25 +95,6 @@ export class MemberViews {
     }));
   }
 
-  /** Those of the `silent` central nodes that are no longer members. None where that is not certain. */
-  async findRemoved(
-    silent: readonly NodePlan[],
-    nodes: readonly Asked[],
-  ): Promise<readonly string[]> {
-    const url = newestOf(nodes)?.clientUrls[0];
-    if (silent.length === 0 || url === undefined) return [];
-    const list = await this.#store.members(url, listLimitMs);
-    if (list?.kind !== 'done') return [];
-    const isRemoved = (plan: NodePlan): boolean => {
-      // The address alone proves nothing: a cloud-config may advertise another one.
-      const id = this.#last.get(plan.name)?.memberId;
-      const isListed = (member: Member): boolean =>
-        member.id === id || isMemberOf(plan, member, this.#store);
-      return id !== undefined && !list.value.some(isListed);
-    };
-    return silent.filter(isRemoved).map(({ name }) => name);
-  }
-
   /** Another server may listen at an address that only means something elsewhere, such as localhost. */
   async #askOther({ id, clientUrls }: Member): Promise<OtherMember['raft']> {
     const url = clientUrls.find((one) => one.startsWith('http://')) ?? clientUrls[0];

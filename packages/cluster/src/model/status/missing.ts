@@ -199,17 +199,8 @@ function reasonOf(
       remedy: `corral fault heal ${own.id}${n}`,
     };
   }
-  if (node.removed === true) {
-    return {
-      why: 'was removed from the etcd member list',
-      remedy: `corral node rm ${node.name}${n}`,
-    };
-  }
   if (node.raft === null && node.slowToAnswer !== true) {
-    return {
-      why: 'is running, but its store is not responding',
-      remedy: `corral logs ${node.name}${n}`,
-    };
+    return { why: 'is running, but its store is not responding', remedy: `corral logs ${node.name}${n}` };
   }
   const found = cuts(faults, node.name, reachable);
   const [first] = found;

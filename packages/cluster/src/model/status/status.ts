@@ -36,8 +36,6 @@ export type NodeStatus = {
   readonly slowToAnswer?: true;
   /** Its store has had no quorum since it started, and holds the requests of clients until then, as etcd does. */
   readonly waitsForQuorum?: true;
-  /** The node is running, but its member is no longer in the member list, as after `etcdctl member remove`. */
-  readonly removed?: true;
   readonly units: readonly UnitStatus[];
   /** What its last start has to say of its cloud-config; absent where there is nothing. */
   readonly warnings?: readonly string[];

@@ -30,28 +30,6 @@ const own = [
   { id: 'c3', name: 'n3', peerURLs: [peerUrlOf(2)], clientURLs: [] },
 ];
 
-it('a silent node counts as removed once its known ID and its address have left the member list', async () => {
-  const saying = (id: string) =>
-    storeWith({
-      '/debug/vars': {
-        'raft.status': { id, term: 2, commit: 5, lead: 'a1', raftState: 'StateFollower' },
-      },
-      '/v2/keys/': {},
-    });
-  const url = await storeWith({ '/v2/members': { members: own.slice(0, 2) } });
-  const views = new MemberViews(systemClock, v2Adapter);
-  const nodes = [{ clientUrls: [url], memberId: 'a1', raft }, silent, silent];
-
-  expect(await views.findRemoved(plans.slice(1), nodes)).toEqual([]);
-  await views.ask(
-    new Map([
-      ['n2', await saying('b2')],
-      ['n3', await saying('c3')],
-    ]),
-  );
-  expect(await views.findRemoved(plans.slice(1), nodes)).toEqual(['n3']);
-});
-
 describe('members that are no nodes', () => {
   it('are those that neither an address nor an id tells for a node, each with its own view', async () => {
     const says = { id: 'd4', term: 2, commit: 5, lead: 'a1', raftState: 'StateFollower' };

@@ -63,16 +63,6 @@ describe('the missing nodes', () => {
     ]);
   });
 
-  it('may have been removed from the member list', () => {
-    const removed = node('n3', { raft: null, removed: true });
-
-    const { missing } = explainMissing(view([node('n1'), node('n2'), removed]));
-
-    expect(missing).toEqual([
-      { node: 'n3', why: 'was removed from the etcd member list', remedy: 'corral node rm n3' },
-    ]);
-  });
-
   it('may only be slow to answer, which is told apart; one that is cut off is not only slow', () => {
     const late = { raft: null, slowToAnswer: true } as const;
     const nodes = [node('n1'), node('n2', late), node('n3', late)];
