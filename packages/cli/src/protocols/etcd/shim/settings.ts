@@ -1,8 +1,9 @@
 // The settings with which a suite starts etcd, wherever it has put them: flags, ETCD_* variables, or a --config-file.
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { errorMessage, readLimitedSync } from '@corral/kit';
-import { isMap, parseDocument } from 'yaml';
+import { decodeText, errorMessage, readLimitedSync } from '@corral/kit';
+import { YAMLMap, isMap, parseDocument } from 'yaml';
+import type { Document } from 'yaml';
 import type { Question } from './scripts.js';
 
 const configBytesMax = 1024 * 1024;
@@ -26,10 +27,13 @@ export function settingsOf(start: Start): Settings {
   const file = flags.get('config-file');
   if (file === undefined) return flags;
   // With a file, etcd ignores flags and variables.
-  const document = parseDocument(readConfig(file, start.cwd), {
+  const document: Document = parseDocument(readConfig(file, start.cwd), {
     schema: 'yaml-1.1',
     uniqueKeys: false,
   });
+  // As in etcd, only the first document counts, and an empty one means all defaults.
+  document.errors = document.errors.filter(({ code }) => code !== 'MULTIPLE_DOCS');
+  if (document.errors.length === 0 && document.toJS() === null) document.contents = new YAMLMap();
   if (document.errors.length > 0 || !isMap(document.contents)) {
     throw new Error(`${file} is not a YAML mapping`);
   }
@@ -50,7 +54,7 @@ export function settingsOf(start: Start): Settings {
 
 function readConfig(file: string, cwd: string): string {
   try {
-    return readLimitedSync(resolve(cwd, file), configBytesMax).toString();
+    return decodeText(readLimitedSync(resolve(cwd, file), configBytesMax)).replaceAll('\r', '\n');
   } catch (cause) {
     throw new Error(`cannot read ${file}: ${errorMessage(cause)}`, { cause });
   }

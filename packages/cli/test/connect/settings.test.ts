@@ -1,0 +1,27 @@
+// The shim reads every configuration file that etcd reads. Otherwise that etcd would run without faults.
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { settingsOf } from '../../src/protocols/etcd/shim/settings.js';
+import { newHome } from '../run.js';
+
+const home = newHome(afterAll);
+const text = 'name: one\ndata-dir: data\n';
+const both = { name: 'one', 'data-dir': 'data' };
+
+it.each([
+  ['UTF-16', Buffer.from(`\uFEFF${text}`, 'utf16le'), both],
+  ['CR line endings', text.replaceAll('\n', '\r'), both],
+  ['a second document', `${text}---\nname: two\n`, both],
+  ['no content', '', {}],
+  ['only a comment', '# defaults\n', {}],
+  ['only a document marker', '---\n', {}],
+])('changes a setting in a file with %s', (_, content, kept) => {
+  writeFileSync(join(home, 'etcd.yml'), content);
+  const [copy, changes] = [join(home, 'copy.yml'), { 'listen-client-urls': 'http://127.0.0.1:1' }];
+
+  settingsOf({ words: ['--config-file=etcd.yml'], variables: {}, cwd: home }).with(changes, copy);
+
+  expect(parse(readFileSync(copy, 'utf8'))).toEqual({ ...kept, ...changes });
+});
