@@ -19,8 +19,11 @@ it('a body is collected up to its limit', async () => {
   expect(await bodyOf([ab, cd, e], true)).toBeUndefined();
 });
 
-it('a body that never ends is refused', async () => {
-  const chunks = Array<Buffer>(65).fill(Buffer.alloc(2 ** 20));
+it('a body that never ends is refused, and not read any further', async () => {
+  const request = new PassThrough();
+  const body = readBody(request as unknown as IncomingMessage, 4);
+  for (const chunk of Array<Buffer>(70).fill(Buffer.alloc(2 ** 20))) request.write(chunk);
 
-  expect(await bodyOf(chunks, false)).toBeUndefined();
+  expect(await body).toBeUndefined();
+  expect(request.isPaused()).toBe(true);
 });

@@ -21,6 +21,8 @@ import { knownKeeper } from './known-keeper.js';
 const proofWithinMs = 10_000;
 /** The keeper closes the connection on a longer call (`serveCalls`), which would look as if it were not running. */
 const callLengthMax = 4 * 1024 * 1024;
+/** With its field name. */
+const secretLengthMax = 64;
 
 /** Rejects with EADDRINUSE when another keeper holds the cluster. */
 export async function serveControl(state: ClusterState, handler: CallHandler): Promise<CallServer> {
@@ -56,7 +58,7 @@ export async function callKeeper(
   params: Call['params'] = {},
   options: CallOptions = {},
 ): Promise<unknown> {
-  if (JSON.stringify(params).length > callLengthMax) {
+  if (JSON.stringify({ method, params }).length + secretLengthMax > callLengthMax) {
     const limit = describeLimit(callLengthMax);
     const message = `the "${method}" request to the cluster daemon is larger than the limit of ${limit}`;
     throw new ClusterError('E_FAILED', message);

@@ -30,10 +30,18 @@ export type DatabaseReaderOptions = {
   readonly skipsHash?: boolean;
 };
 
+function isWholeMeta(bytes: Buffer): boolean {
+  return (
+    bytes.readUInt32LE(0) === magic &&
+    bytes.readUInt32LE(4) === formatVersion &&
+    bytes.readBigUInt64LE(56) === checksum(bytes.subarray(0, 56))
+  );
+}
+
 /** The size that a database declares in its first bytes; undefined if they are not the start of one. */
 export function declaredDatabaseSize(start: Buffer): number | undefined {
   const meta = start.subarray(pageHeadSize);
-  if (meta.length < metaSize || meta.readUInt32LE(0) !== magic) return undefined;
+  if (meta.length < metaSize || !isWholeMeta(meta)) return undefined;
   return meta.readUInt32LE(8) * Number(meta.readBigUInt64LE(40));
 }
 
@@ -183,11 +191,7 @@ export class DatabaseReader implements Disposable {
       const offset = id * this.#pageSize + pageHeadSize;
       if (offset + metaSize > this.#size) return [];
       const bytes = this.#read(offset, metaSize);
-      const isWhole =
-        bytes.readUInt32LE(0) === magic &&
-        bytes.readUInt32LE(4) === formatVersion &&
-        bytes.readBigUInt64LE(56) === checksum(bytes.subarray(0, 56));
-      if (!isWhole) return [];
+      if (!isWholeMeta(bytes)) return [];
       const [root = 0, , freelist = 0, pages = 0, transaction = 0] = [16, 24, 32, 40, 48].map(
         (at) => Number(bytes.readBigUInt64LE(at)),
       );

@@ -1,6 +1,6 @@
-// Reads input that a user names, up to a limit. The size that the file system reports is not relied on: pipes, devices
-// and files of /proc have none, and a file may grow.
-import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
+// Reads input that a user names, up to a limit. The size that the file system reports is only a shortcut: pipes,
+// devices and files of /proc have none, and a file may grow.
+import { closeSync, createReadStream, openSync, readSync, statSync } from 'node:fs';
 import { CodedError } from '../errors/errors.js';
 
 const chunkBytes = 64 * 1024;
@@ -23,13 +23,15 @@ export function describeLimit(bytes: number): string {
 }
 
 /** Reads at most the limit and one byte. Throws TooLargeError, or the system's error. */
-export function readLimited(path: string, bytesMax: number): Promise<Buffer> {
+export async function readLimited(path: string, bytesMax: number): Promise<Buffer> {
+  refuseLargeFile(path, bytesMax);
   // `end` is inclusive.
   return collectLimited(createReadStream(path, { end: bytesMax }), bytesMax);
 }
 
 /** As `readLimited`. A file descriptor stays open. */
 export function readLimitedSync(file: string | number, bytesMax: number): Buffer {
+  if (typeof file === 'string') refuseLargeFile(file, bytesMax);
   const descriptor = typeof file === 'number' ? file : openSync(file, 'r');
   try {
     const chunks: Buffer[] = [];
@@ -45,6 +47,12 @@ export function readLimitedSync(file: string | number, bytesMax: number): Buffer
   } finally {
     if (descriptor !== file) closeSync(descriptor);
   }
+}
+
+function refuseLargeFile(path: string, bytesMax: number): void {
+  // Any other problem is reported by the attempt to open it.
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats?.isFile() === true && stats.size > bytesMax) throw new TooLargeError(bytesMax);
 }
 
 /** For stdin, an HTTP body or a decompressor. Past the limit it destroys the stream and throws TooLargeError. */

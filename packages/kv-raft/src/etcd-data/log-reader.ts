@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MessageType, int, partsOf, uid, uint } from '@corral/etcd3';
 import type { MessageOf } from '@corral/etcd3';
-import { TooLargeError, extendCrc32c } from '@corral/kit';
+import { extendCrc32c } from '@corral/kit';
 import { parseSegmentName } from '../disk/segment.js';
 import { EtcdDataError, reasonOf } from './errors.js';
 import { readMemberFile } from './member-file.js';
@@ -61,7 +61,12 @@ export async function readEtcdLog(folder: string, after: number): Promise<EtcdLo
   let torn: EtcdLog['torn'];
   for (const segment of segments) {
     const path = join(folder, segment.name);
-    torn = readSegment(await readLogFile(path), path, state, segment === segments.at(-1));
+    torn = readSegment(
+      await readMemberFile(path, advice),
+      path,
+      state,
+      segment === segments.at(-1),
+    );
   }
   const { metadata, hardState, entries } = state;
   if (metadata === undefined) {
@@ -112,16 +117,6 @@ async function segmentsFrom(folder: string, after: number): Promise<readonly Seg
       details: { isStartMissing: from < 0 },
     },
   );
-}
-
-async function readLogFile(path: string): Promise<Buffer> {
-  try {
-    return await readMemberFile(path);
-  } catch (error) {
-    if (!(error instanceof TooLargeError)) throw error;
-    const text = `${path} is ${error.message}${advice}`;
-    throw new EtcdDataError('E_ETCD_DAMAGED', text, { cause: error, details: { path } });
-  }
 }
 
 function readSegment(bytes: Buffer, path: string, state: State, isLast: boolean): EtcdLog['torn'] {

@@ -6,7 +6,7 @@ import { extendCrc32c } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import type { Event, NodeView, PlainContent, PlainNode, StoreStats } from '@corral/store';
 import { parseSnapshotName } from '../disk/snapshots.js';
-import { reasonOf } from './errors.js';
+import { EtcdDataError, reasonOf } from './errors.js';
 import { readMemberFile } from './member-file.js';
 
 export type EtcdSnapshot = {
@@ -26,6 +26,8 @@ export async function newestEtcdSnapshot(
     try {
       return readSnapshot(await readMemberFile(path));
     } catch (error) {
+      // Too large, not damaged: an older one would only lead to a misleading error about the log.
+      if (error instanceof EtcdDataError) throw error;
       const text = 'an etcd snapshot is damaged; trying the previous one';
       logger.warn(text, { path, error: reasonOf(error) });
     }

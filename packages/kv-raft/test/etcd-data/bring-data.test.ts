@@ -154,6 +154,15 @@ describe('what cannot be brought', () => {
         'header declares 1 MiB or less',
     ],
     [
+      'a gzip file whose damaged header declares a huge size',
+      () => {
+        const start = Buffer.from(snapshot());
+        start.writeUInt8(1, 16 + 40 + 4);
+        return fileOf(Buffer.concat([gzipSync(start), zeros(8).subarray(0, -20)]));
+      },
+      'E_ETCD_MISSING PATH is not an etcd snapshot',
+    ],
+    [
       'a device',
       () => '/dev/zero',
       'E_ETCD_MISSING PATH is not a regular file or a directory: save the snapshot to a file first',

@@ -362,6 +362,18 @@ describe('damage', () => {
     });
   });
 
+  it('is a .snap file above the limit, which is not skipped in favor of an older one', async () => {
+    const dataDir = temporaryFolder();
+    log().write(dataDir);
+    const path = join(dataDir, 'member', 'snap', '0000000000000001-0000000000000001.snap');
+    writeFileSync(path, '');
+    truncateSync(path, 2 ** 30 + 1);
+
+    await expect(readEtcdData({ dataDir }, new RecordingLog())).rejects.toThrow(
+      `${path} is larger than the limit of 1 GiB`,
+    );
+  });
+
   it('is told from files that cannot be read', async () => {
     const dataDir = temporaryFolder();
     log().write(dataDir);

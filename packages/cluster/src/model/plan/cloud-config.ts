@@ -2,18 +2,22 @@
 // addresses, its mistakes, its host name.
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { allFindings, parseUserData, rules, substitute, userDataText } from '@corral/cloudinit';
+import {
+  allFindings,
+  parseUserData,
+  rules,
+  substitute,
+  userDataBytesMax,
+  userDataText,
+} from '@corral/cloudinit';
 import type { Finding, UserData } from '@corral/cloudinit';
 import { ClusterError, errorMessage, readLimitedSync } from '@corral/kit';
 import type { CloudConfigFile, ClusterSpec, NodePlan, PlanWarning } from './cluster-plan.js';
 
-/** The same limit as that of coreos-cloudinit. */
-const bytesMax = 1024 * 1024;
-
 /** `file` is what people call it. Throws ClusterError E_CLOUD_CONFIG. */
 export function readCloudConfig(file: string, path: string = resolve(file)): CloudConfigFile {
   try {
-    const text = userDataText(readLimitedSync(path, bytesMax));
+    const text = userDataText(readLimitedSync(path, userDataBytesMax));
     // A pipe cannot be read again, nor what a shell has opened for this process alone.
     const lasts = statSync(path).isFile() && !/^\/(dev|proc)\//.test(path);
     return lasts ? { file, text, path } : { file, text };

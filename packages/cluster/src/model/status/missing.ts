@@ -200,7 +200,10 @@ function reasonOf(
     };
   }
   if (node.raft === null && node.slowToAnswer !== true) {
-    return { why: 'is running, but its store is not responding', remedy: `corral logs ${node.name}${n}` };
+    return {
+      why: 'is running, but its store is not responding',
+      remedy: `corral logs ${node.name}${n}`,
+    };
   }
   const found = cuts(faults, node.name, reachable);
   const [first] = found;
