@@ -38,13 +38,15 @@ function* contentOf({
     .leases()
     .map(({ id, grantedTtl }) => ({ id, ttl: grantedTtl, remainingTtl: 0 }));
   const compactRevision = Math.max(store.compactRevision, 0);
+  const newest = store.revision;
   const revisions: StoredRevision[] = [];
   let last: StoredRevision | undefined;
   for (const kv of yield* store.versionsInParts()) {
     // Each change has its place in its revision.
     const sub = last?.kv.modRevision === kv.modRevision ? last.sub + 1 : 0;
     // The empty key marks a bumped revision, which etcd does not store as a deletion. (MvccStore.leaveOutRevisions)
-    last = { sub, deleted: kv.version === 0 && kv.key !== '', kv };
+    const isBump = kv.key === '' && kv.modRevision === newest;
+    last = { sub, deleted: kv.version === 0 && !isBump, kv };
     if (revisions.push(last) % partRevisions === 0) yield;
   }
   return { revisions: () => revisions, leases, compactRevision, auth: users };
