@@ -412,7 +412,7 @@ describe('5.4 safety', () => {
 
     const lost = () => bench.core.step(heartbeat('b', 2, 3));
 
-    expect(lost).toThrow(/holds entry 3, but its log ends at 2/);
+    expect(lost).toThrow(/has entry 3, but its log ends at 2/);
   });
 });
 
