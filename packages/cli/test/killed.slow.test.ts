@@ -302,7 +302,7 @@ it('gc names what keepers that lost their command undo by themselves', () => {
   };
 
   expect(garbageText(found, false)).toBe(
-    'killed 0 processes; removed 2 Docker objects; no partly created clusters\n' +
+    'killed 0 processes; removed 2 Docker resources; no partly created clusters\n' +
       'skipped, because their cluster daemons are already shutting them down: dying other\n',
   );
 });

@@ -119,7 +119,7 @@ export class Directory {
       return false;
     }
     if (!isOwn(url)) return true;
-    logger.warn('proxy: a member advertises an address that leads back to this proxy', { url });
+    logger.warn('proxy: a member advertises an address that points back to this proxy', { url });
     return false;
   }
 

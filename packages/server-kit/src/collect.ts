@@ -240,7 +240,7 @@ function checkShadowed(onLine: ReadonlySet<string>, environment: Environment): v
   throw new Refused(
     1,
     `conflicting environment variable ${variableOf(shadowed)} is shadowed by corresponding ` +
-      `command-line flag: either unset the variable or leave out --${shadowed}`,
+      `command-line flag: either unset the variable or remove --${shadowed}`,
   );
 }
 

@@ -41,7 +41,7 @@ function render(verdict: Verdict, history: History): [string, string] {
     case 'unknown': {
       const text =
         `The linearizability search on <code>${escapeHtml(verdict.key)}</code> gave up after ${verdict.steps} ` +
-        'steps. The result is inconclusive and counts as a failure.';
+        'steps. The result is undecided and counts as a failure.';
       return ['Undecided', `<h1><b>?</b> Undecided</h1><p class="reason">${text}</p>`];
     }
     default:

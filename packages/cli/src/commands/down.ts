@@ -157,7 +157,7 @@ export function garbageText(found: Garbage, dryRun: boolean): string {
       : `partly created clusters: ${found.clusters.join(' ')}`;
   const removed = dryRun ? 'would remove' : 'removed';
   const onEngine =
-    found.onEngine === 0 ? '' : `; ${removed} ${counted(found.onEngine, 'Docker object')}`;
+    found.onEngine === 0 ? '' : `; ${removed} ${counted(found.onEngine, 'Docker resource')}`;
   const ofTests =
     found.folders.length === 0
       ? ''

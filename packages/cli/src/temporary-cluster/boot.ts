@@ -101,7 +101,7 @@ export async function bootTemporaryCluster(
     ignoreUnknown: false,
   };
   context.onLeave({
-    undoing: `removing the cluster "${name}"`,
+    undoing: `Removing the cluster "${name}"`,
     hint: `to remove the cluster: corral down ${name}`,
   });
   const progress = progressOf(

@@ -174,7 +174,7 @@ describe('members that are slow to answer', () => {
     ],
     [
       [member('n1', 'leader'), node('n2', 'killed'), slow('n3')],
-      'DEGRADED  1 of 3 central nodes · slow to answer: n3 · unknown whether writes are possible',
+      'DEGRADED  1 of 3 central nodes · slow to respond: n3 · unknown whether writes are possible',
     ],
   ])('are no loss: %#', (nodes, verdict) => {
     const text = render('degraded', ...nodes);

@@ -286,7 +286,7 @@ export const adviceRules = {
   'fleet-metadata': {
     severity: 'warning',
     isToldAtBoot: true,
-    title: 'Metadata that fleet ignores',
+    title: 'Malformed fleet metadata',
     help: 'Write metadata as a comma-separated list of KEY=VALUE.',
   },
 } as const satisfies Readonly<Record<string, Rule>>;

@@ -104,7 +104,9 @@ function adviseOnMetadata(fleet: TreeNode | undefined, source: Source): Advice[]
   if (fleet === undefined) return [];
   return partsOf(fleet, 'metadata').flatMap(({ node, text }): Advice[] => {
     if (/^[^=\s]+=[^=\s]+$/.test(text) || /[$<{%]/.test(text)) return [];
-    const message = `"${text}" is not KEY=VALUE, so fleet ignores it`;
+    const message = text.includes('=')
+      ? `"${text}" is not a single KEY=VALUE pair`
+      : `"${text}" is not KEY=VALUE, so fleet ignores it`;
     const words = text.split(/[\s;]+/);
     const hint = /^[\w-]+\s*:\s*\S+$/.test(text)
       ? `write ${text.replace(/\s*:\s*/, '=')}`

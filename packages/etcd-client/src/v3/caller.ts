@@ -107,7 +107,7 @@ export class Etcd3Caller {
     if (answer.status === 429) {
       // The gateway knows only the size of the JSON, and its limit applies to the encoded message.
       const size = (): string => String(rpc.request.encode(request).length);
-      answer = { ...answer, body: answer.body.replace(/\d+ bytes of JSON/, size) };
+      answer = { ...answer, body: answer.body.replace(/(?<=larger than max \()\d+/, size) };
     }
     if (answer.status !== 200) throw refusalOf(answer, idempotent);
     return { ...messageOf(rpc, answer, idempotent), endpoint: answer.endpoint };

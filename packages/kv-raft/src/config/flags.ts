@@ -126,7 +126,12 @@ const member = group('member', [
     '2h',
     'idle time after which the server pings a client (0 = never)',
   ),
-  flag('grpc-keepalive-timeout', 'duration', '20s', 'time to wait for the response'),
+  flag(
+    'grpc-keepalive-timeout',
+    'duration',
+    '20s',
+    'time to wait for the response to a keepalive ping',
+  ),
   flag(
     'socket-reuse-port',
     'boolean',
@@ -195,7 +200,7 @@ const clustering = group('clustering', [
   ...(
     [
       ['dial-timeout', 'duration', '2s', 'v3 discovery: dial timeout'],
-      ['request-timeout', 'duration', '5s', 'time to wait for the response'],
+      ['request-timeout', 'duration', '5s', 'v3 discovery: request timeout'],
       ['keepalive-time', 'duration', '2s', 'v3 discovery: idle time before a keepalive ping'],
       [
         'keepalive-timeout',

@@ -88,7 +88,7 @@ function walk(
   const firstIndex = readUint64(block, 4);
   let offset = blockHeadBytes;
   for (let i = 0; i < count; i += 1) {
-    if (offset + entryHeadBytes > block.length) throw malformed(block, 'an entry is cut off');
+    if (offset + entryHeadBytes > block.length) throw malformed(block, 'an entry is truncated');
     const kind = entryKinds[block.readUInt8(offset)];
     const term = readUint64(block, offset + 1);
     const begin = offset + entryHeadBytes;

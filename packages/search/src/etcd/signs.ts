@@ -96,6 +96,6 @@ function lostLease(shown: Attempt): Signs['harm'] {
   const refused = isUsual ? undefined : seen.find(isRefused);
   if (refused === undefined || linesOf(shown).some((line) => leaseError.test(line)))
     return undefined;
-  const said = `etcd rejected a write because its lease had expired, and the application did not report the error: ${refused.text}`;
+  const said = `etcd rejected a write because its lease no longer existed, and the application did not report the error: ${refused.text}`;
   return { evidence: 'lost-lease', said };
 }

@@ -82,9 +82,9 @@ function inJava(failure: Failure): AsTest {
     'var order = HttpRequest.newBuilder(URI.create(url)).header("Content-Type", "application/json").POST(body);',
     'var id = client.send(order.build(), HttpResponse.BodyHandlers.ofString()).body().replaceAll("^.\\"id\\":(\\\\d+).*", "$1");',
     '// run the code under test here, and wait for it to finish',
-    'var question = HttpRequest.newBuilder(URI.create(url + "/" + id + "?waitMs=1000")).build();',
-    'var answer = client.send(question, HttpResponse.BodyHandlers.ofString()).body();',
-    `if (!answer.contains("\\"hit\\":{") && System.getenv("CORRAL_TRY") == null) throw new AssertionError("${noneFailed}");`,
+    'var faultQuery = HttpRequest.newBuilder(URI.create(url + "/" + id + "?waitMs=1000")).build();',
+    'var faultStatus = client.send(faultQuery, HttpResponse.BodyHandlers.ofString()).body();',
+    `if (!faultStatus.contains("\\"hit\\":{") && System.getenv("CORRAL_TRY") == null) throw new AssertionError("${noneFailed}");`,
   ];
   return { where: 'In a Java test, with java.net.http', lines };
 }

@@ -29,7 +29,7 @@ export function dialectOf({ protocol }: Attempt): Dialect {
 export function wordsOf({ failure: { kind }, shown }: Outcome): FailureWords {
   const hit = shown.seen.find(({ failure }) => failure !== undefined);
   const words = dialectOf(shown).wordsOf(kind, hit);
-  if (words === undefined) throw new Error(`${kind} is no fault of ${shown.protocol}`);
+  if (words === undefined) throw new Error(`${kind} is not a fault of ${shown.protocol}`);
   return words;
 }
 

@@ -80,7 +80,7 @@ function chooseApi(found: readonly Found[], wanted: ApiName | undefined): ApiNam
 
 /** The words of servers that have no such path. */
 function isUnknown(said: string): boolean {
-  return /\b404\b|(serves no|does not serve the) v3 API/.test(said);
+  return /\b404\b|does not serve the v3 API/.test(said);
 }
 
 /** Where the members themselves say that clients find them. */

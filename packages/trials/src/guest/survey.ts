@@ -97,7 +97,7 @@ const cures: readonly (readonly [RegExp, string])[] = [
   [/ENOTFOUND|EAI_AGAIN/, 'no such host'],
   [/dial timed out|EHOSTUNREACH|ENETUNREACH/, 'the host is unreachable'],
   [
-    /no (answer|response) within/,
+    /no response within/,
     'the server accepts connections but does not respond; it may be a member that is waiting for its peers',
   ],
 ];

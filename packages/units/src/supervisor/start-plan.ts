@@ -96,7 +96,7 @@ export function unmetNeed(
   if (result === 'skipped') {
     return { kind: 'skipped', reason: `it needs ${other}, which is skipped` };
   }
-  return { kind: 'failed', reason: `it needs ${other}, whose start ended with ${result}` };
+  return { kind: 'failed', reason: `it needs ${other}, which did not start (${result})` };
 }
 
 /** A condition of the user's own does not hold: that is no failure for those who need the unit. */

@@ -42,7 +42,7 @@ describe('a start pulls in', () => {
     [
       'Requires=bad.service\nAfter=bad.service',
       'dependency',
-      'it needs bad.service, whose start ended with failed',
+      'it needs bad.service, which did not start (failed)',
     ],
     ['Requires=broken.service', 'dependency', 'it needs broken.service, which failed: '],
   ])('and fails with what it needs: %j', async (text, result, reason) => {

@@ -290,7 +290,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     exitCode: 8,
     means: 'The cluster configuration is invalid.',
     when: [
-      'The cluster name is invalid. Use lowercase letters, digits and dashes.',
+      'The cluster name is invalid. Use at most 39 lowercase letters, digits, dashes and underscores, starting with a letter or digit.',
       'A node count is out of range.',
       'An address does not belong to this machine.',
       'Two nodes have the same hostname.',

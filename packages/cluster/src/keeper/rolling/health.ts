@@ -31,7 +31,7 @@ export function lagOf(status: ClusterStatus, name: string, mark: number): string
   if (node.state !== 'running') return `is ${node.state}`;
   if (node.role !== 'central') return undefined;
   const { raft } = node;
-  if (raft === null) return node.slowToAnswer === true ? 'is slow to answer' : 'is not responding';
+  if (raft === null) return node.slowToAnswer === true ? 'is slow to respond' : 'is not responding';
   if (leader === undefined) return 'has no leader';
   if (raft.role === 'candidate' || raft.term !== leader.raft?.term) {
     return `is not following ${leader.name}`;

@@ -177,7 +177,7 @@ function cuts(
 
 function slowness({ status }: Pick<QuorumView, 'status'>): Omit<MissingNode, 'node'> {
   return {
-    why: 'is running, but slow to answer',
+    why: 'is running, but is slow to respond',
     remedy: `corral wait --for ready${nameFlag(status.name)}`,
   };
 }

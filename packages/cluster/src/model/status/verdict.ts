@@ -27,7 +27,7 @@ export function describeVerdict(view: VerdictView): Verdict {
   const members = words.replace(/ · writes are possible$/, '');
   return {
     title: 'DEGRADED',
-    words: [...alarms, title === 'SLOW TO ANSWER' ? `slow to answer: ${members}` : members].join(
+    words: [...alarms, title === 'SLOW TO ANSWER' ? `slow to respond: ${members}` : members].join(
       ' · ',
     ),
   };
@@ -83,7 +83,7 @@ function describeDegraded({ status, faults }: VerdictView): Verdict {
     others.every(({ role, state, raft }) => state === 'running' && (role === 'worker' || raft));
   return isAllElse
     ? { title: 'SLOW TO ANSWER', words: `${slow.join(' ')} · ${writes}` }
-    : { title: 'DEGRADED', words: `${up} · slow to answer: ${slow.join(' ')} · ${writes}` };
+    : { title: 'DEGRADED', words: `${up} · slow to respond: ${slow.join(' ')} · ${writes}` };
 }
 
 /** Nodes whose stores did not answer in time when they were asked. */

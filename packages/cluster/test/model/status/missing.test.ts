@@ -72,7 +72,11 @@ describe('the missing nodes', () => {
       reachable: ['n1'],
       slow: ['n2'],
       missing: [
-        { node: 'n2', why: 'is running, but slow to answer', remedy: 'corral wait --for ready' },
+        {
+          node: 'n2',
+          why: 'is running, but is slow to respond',
+          remedy: 'corral wait --for ready',
+        },
         { node: 'n3', why: 'cut off 12 s ago by fault #4', remedy: 'corral fault heal 4' },
       ],
     });

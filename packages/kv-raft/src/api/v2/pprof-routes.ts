@@ -25,7 +25,7 @@ const sampleMicroseconds = 1_000;
 const index = `/debug/pprof/
 
 profile?seconds=30    CPU profile of that time (open as .cpuprofile in Chrome's developer tools)
-heap                  heap snapshot (.heapsnapshot); the server answers nobody while it is taken
+heap                  heap snapshot (.heapsnapshot); the server does not respond while it is taken
 cmdline               command line
 `;
 

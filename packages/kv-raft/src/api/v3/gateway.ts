@@ -133,8 +133,7 @@ async function bodyOf(request: IncomingMessage, bytesMax: number): Promise<Buffe
   for await (const chunk of request as AsyncIterable<Buffer>) {
     bytes += chunk.length;
     if (bytes > bytesMax * textFactor) {
-      const size = request.headers['content-length'] ?? `at least ${bytes}`;
-      throw tooLarge(`${size} bytes of JSON`, bytesMax);
+      throw tooLarge(Number(request.headers['content-length'] ?? bytes), bytesMax);
     }
     chunks.push(chunk);
   }
@@ -142,7 +141,8 @@ async function bodyOf(request: IncomingMessage, bytesMax: number): Promise<Buffe
 }
 
 /** The size of a message that is not read to its end is unknown, so that of its JSON is stated. */
-function tooLarge(size: string, bytesMax: number): GrpcError {
+/** `size` is that of the JSON, since the message has not been encoded yet. */
+function tooLarge(size: number, bytesMax: number): GrpcError {
   const message = `grpc: received message larger than max (${size} vs. ${bytesMax})`;
   return new GrpcError(grpcStatus.resourceExhausted, message);
 }
@@ -197,8 +197,7 @@ function serveStream(
     attempt(() => {
       const whole = messages.push(chunk);
       heldBytes = whole.length > 0 ? 0 : heldBytes + chunk.length;
-      if (heldBytes > bytesMax * textFactor)
-        throw tooLarge(`at least ${heldBytes} bytes of JSON`, bytesMax);
+      if (heldBytes > bytesMax * textFactor) throw tooLarge(heldBytes, bytesMax);
       for (const message of whole) stream.take(message);
     });
   });

@@ -66,7 +66,7 @@ describe('the JSON gateway', () => {
       /^429 .*grpc: received message larger than max \(2200008 vs\. 2097152\)/,
     );
     expect(await put(member.url, 6_000_000)).toMatch(
-      /^429 .*larger than max \(8000025 bytes of JSON vs\. 2097152\)/,
+      /^429 .*larger than max \(8000025 vs\. 2097152\)/,
     );
   });
 

@@ -31,7 +31,7 @@ export class ServerProcess {
     rmSync(path);
     if (!hasWriter(fd)) {
       closeSync(fd);
-      throw new Error('the shim has ended');
+      throw new Error('the shim has exited');
     }
     this.#pid = pid;
     this.#inode = fstatSync(fd).ino;
