@@ -50,6 +50,10 @@ export class ClusterPlayer {
     if (method === 'POST' && answer.status === 201) {
       this.#names.set('$new', (JSON.parse(answer.body) as ListedMember).id);
     }
+    // etcd responds before its Raft counts a change as applied, and drops the next one if it comes before that.
+    if (method !== 'GET' && path.startsWith('/v2/members') && answer.status < 300) {
+      await get(this.#url, '/v2/keys/?quorum=true');
+    }
     const shown = shape === undefined ? this.#shown(answer) : showShape(answer.body);
     return [String(answer.status), ...(shown === '' ? [] : [shown])];
   }
