@@ -207,7 +207,7 @@ describe('a check of a cluster that is there', () => {
       2,
       '--central applies only to a cluster that the check boots: add --fresh',
     ],
-    [['--faults', 'slow'], 8, '"one" has 1 central node, and slow needs two'],
+    [['--faults', 'slow'], 8, '"one" has 1 central node, but slow needs at least two'],
     [['--faults', 'drop'], 5, 'fault drop is not available here'],
     [['--out', 'clusters'], 8, 'results need a directory of their own'],
   ])('refuses %j before anything is broken', async (words, exitCode, message) => {

@@ -141,7 +141,7 @@ it.each(['corral', 'etcd'])(
     expect(other.stderr).toContain(`your options differ from it: data: ${data} -> ${home}`);
     expect(kept.stdout).toBe('kept\nhere\n');
     expect([none.code, existsSync(join(home, 'clusters', 'again'))]).toEqual([8, false]);
-    expect(none.stderr).toContain(`--from: there is no ${join(home, 'none')}`);
+    expect(none.stderr).toContain(`--from: ${join(home, 'none')} does not exist`);
   },
 );
 

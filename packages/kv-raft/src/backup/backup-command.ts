@@ -30,7 +30,7 @@ export async function runBackup(
   const [dataDir, backupDir] = [value('data-dir'), value('backup-dir')];
   if (dataDir === undefined || backupDir === undefined) {
     const missing = dataDir === undefined ? '--data-dir' : '--backup-dir';
-    stderr(`cannot back up: ${missing} is required`);
+    stderr(`cannot back up: ${missing} is required\n`);
     return 1;
   }
   try {

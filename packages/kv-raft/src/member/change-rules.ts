@@ -74,19 +74,19 @@ export function whyUnsafe(
     const quorum = Math.floor((voters.length + 1) / 2) + 1;
     if (started.length === 1 && voters.length === 1) return undefined;
     if (started.length >= quorum) return undefined;
-    return unsafe(`started members: ${started.length}, needed after the addition: ${quorum}`);
+    return unsafe(`${started.length} started, ${quorum} needed after the addition`);
   }
   if (kind === 'promote') {
     // The learner has started, or it would not be ready.
     const quorum = Math.floor((voters.length + 1) / 2) + 1;
     if (started.length + 1 >= quorum) return undefined;
-    return unsafe(`started members: ${started.length + 1}, needed after the promotion: ${quorum}`);
+    return unsafe(`${started.length + 1} started, ${quorum} needed after the promotion`);
   }
   if (kind === 'remove' && voters.some((member) => member.id === id)) {
     const quorum = Math.floor((voters.length - 1) / 2) + 1;
     const left = started.filter((member) => member.id !== id).length;
     if (left >= quorum) return undefined;
-    return unsafe(`started members after the removal: ${left}, needed: ${quorum}`);
+    return unsafe(`${left} would be left, ${quorum} needed`);
   }
   return undefined;
 }

@@ -119,7 +119,10 @@ async function memberIds(url: string): Promise<string[]> {
 it.each([
   [[], 'cannot back up: --data-dir is required\n'],
   [['--data-dir', '/nowhere'], 'cannot back up: --backup-dir is required\n'],
-  [['--data-dir', '/nowhere', '--backup-dir', '/tmp/never'], 'cannot back up /nowhere: there is '],
+  [
+    ['--data-dir', '/nowhere', '--backup-dir', '/tmp/never'],
+    'cannot back up /nowhere: it contains no member',
+  ],
 ])('etcd2 backup %j ends with 1 and says what is wrong', async (words, message) => {
   let stderr = '';
 

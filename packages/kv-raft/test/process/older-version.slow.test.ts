@@ -85,7 +85,7 @@ describe('data of the v3 API', () => {
     const old = spawnEtcd2(late!.words, {}, released);
     onTestFinished(() => old[Symbol.asyncDispose]());
 
-    const { reason } = (await old.logged('a peer refused the connection')) as { reason?: string };
+    const { reason } = (await old.logged('a peer refuses the connection')) as { reason?: string };
     expect(reason).toMatch(/start member \w+ with etcd or etcd2 --enable-v3 of Corral 0\.2\.0/);
   });
 
@@ -106,6 +106,6 @@ describe('data of the v3 API', () => {
     expect(await old.ended()).toBe(1);
     const said = old.log().map(({ msg }) => msg);
     expect(said.some((line) => line.includes('needs-corral-0.2.0'))).toBe(true);
-    expect(said.at(-1)).toMatch(/has format 2; .* Use the version of Corral that wrote it/);
+    expect(said.at(-1)).toMatch(/has format 2; .* Use the server that wrote it/);
   });
 });

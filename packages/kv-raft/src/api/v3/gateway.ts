@@ -84,7 +84,7 @@ export function makeGateway(
       }
       const message = readJson(rpc.request, await bodyOf(request, bytesMax));
       const bytes = rpc.request.encode(message);
-      if (bytes.length > bytesMax) throw tooLarge(String(bytes.length), bytesMax);
+      if (bytes.length > bytesMax) throw tooLarge(bytes.length, bytesMax);
       const caller = callerOf(request);
       const answering = admission.call(name, unary, message, bytes, caller);
       onGone(request, response, () => {
