@@ -256,7 +256,9 @@ describe('breaking and mending', () => {
         `^ killed ${before.leader} \\(leader, term \\d+\\) · n\\d is the leader, term \\d+`,
       ),
     );
-    expect(killed.stdout).toContain('DEGRADED  2 of 3 central nodes · one more loss stops writes');
+    expect(killed.stdout).toContain(
+      'DEGRADED  2 of 3 central nodes · one more failure loses quorum',
+    );
     expect(killed.stdout).toContain('next: corral fault heal --all');
     expect(during.state).toBe('degraded');
     expect(during.leader).not.toBe(before.leader);

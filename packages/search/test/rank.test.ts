@@ -36,6 +36,18 @@ function evidenceOf(
 
 const said = (...lines: string[]) => ({ output: lines.map((text) => ({ at: 0, text })) });
 
+describe('a command that no runner reports on', () => {
+  const logged = { result: undefined, ...said('warn: injected by corral', 'expected 1, got 2') };
+
+  it.each<[string, string, Partial<Attempt>]>([
+    ['passed-up injected-error', 'Put a !refused', {}],
+    ['to-review unexplained', 'Put a !refused', { isHung: true }],
+    ['to-review unexplained', 'Put a !answer-lost\nGet a\nPut a -> taken', {}],
+  ])('is %s after %j with %j', (expected, requests, given) => {
+    expect(evidenceOf(requests, undefined, [], { ...logged, ...given })).toBe(expected);
+  });
+});
+
 describe('in a library that passes errors up', () => {
   it.each<[string, string, TestFailure | undefined, Partial<Attempt>?]>([
     ['passed-up injected-error', 'Put a !answer-lost', reset],

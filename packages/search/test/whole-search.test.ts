@@ -121,7 +121,7 @@ describe('similar requests', () => {
     const found = await searchWith(command, { cases: [a], similar: [b, c] });
 
     expect(renderFindings(found, ['true'])).toContain(
-      '- 2 faults at similar requests not tried (Corral tries these once the findings are fixed or accepted)\n',
+      '- 2 faults on similar requests not tried (Corral tries these once the findings are fixed or accepted)\n',
     );
   });
 

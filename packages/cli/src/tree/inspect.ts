@@ -93,7 +93,7 @@ function addPrograms(program: Command, context: Context, exit: Exit): void {
   const add = (name: string, what: string): Command =>
     program
       .command(name)
-      .description(`${what} (put -n NAME before its arguments)`)
+      .description(`${what} (-n NAME must come first)`)
       .option('-n, --name <name>', 'cluster name')
       .argument('[args...]')
       .allowUnknownOption()

@@ -9,7 +9,7 @@ Exit codes:
   0  success                          8  invalid configuration
   1  failure                          9  a check or corral try found a problem
   2  invalid command line            10  internal error
-  3  no such cluster or node         11  no planned fault was injected
+  3  no such cluster or node         11  planned faults were not injected
   4  cluster already exists         126  program cannot be executed
   5  environment problem            127  program not found
   6  timeout                        130  interrupted

@@ -62,7 +62,7 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
           )
           .option(
             '--run-timeout <duration>',
-            'timeout for each run; slower runs are killed and reported as hung (default: 20 s more than the baseline run; none with --only)',
+            'timeout for each run with a fault; slower runs are killed and count as hung (default: baseline duration + 20 s; unlimited with --only)',
           )
           .option('--limit <duration>', 'alias for --run-timeout')
           .option(
@@ -86,7 +86,7 @@ export function addTry(program: Command, context: Context, exit: (code: number) 
           )
           .option(
             '--kill <text>',
-            'also kill processes whose command line contains this text when they write; your test must restart them',
+            'also crash processes when they write to etcd, if their command line contains this text; your test must restart them',
           )
           .option(
             '--jobs <number>',

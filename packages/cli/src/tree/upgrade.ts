@@ -9,7 +9,7 @@ export function addUpgrade(program: Command, context: Context): void {
     addName(
       program
         .command('upgrade')
-        .description('reboot the nodes into a new system (image or programs), one at a time')
+        .description('upgrade the node image or binaries with a rolling reboot')
         .option(
           '--to <image>',
           'the new image for container nodes (default: the image of this installation)',

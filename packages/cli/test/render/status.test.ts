@@ -121,7 +121,9 @@ describe('members that are no nodes', () => {
       otherMembers: [{ ...away, raft }],
     });
 
-    expect(degraded).toMatch(/^DEGRADED {2}3 of 4 voting members · one more loss stops writes$/m);
+    expect(degraded).toMatch(
+      /^DEGRADED {2}3 of 4 voting members · one more failure loses quorum$/m,
+    );
     expect(degraded).toMatch(
       /^1 more member that is not a node of this cluster: n4 \(no response\)$/m,
     );

@@ -21,7 +21,7 @@ const failureWords: Readonly<Record<FailureKind<'etcd'>, FailureWords>> = {
   refused: {
     short: 'refused',
     story: 'This request failed, and etcd did not apply it:',
-    advice: 'Retry the request.',
+    advice: 'Retry the request in your application, or return the error.',
     advisesRetry: true,
     arrows: { go: 'broken' },
   },

@@ -60,7 +60,7 @@ function excuseFor(shown: Attempt, nature: Signs['nature']): string | undefined 
     const writes = [hit, hit && retryOf(hit, shown)].filter((one) => one?.wrote?.length);
     // A conditional write that is applied twice has read its own first result, and so is another write.
     return writes.length === 2 && hit?.name.includes(' if ') !== true
-      ? 'the retry applied the same write twice, which may only matter because the test counts events or revisions'
+      ? 'the retry applied the same write twice, which is a bug unless the test only counts events or revisions'
       : undefined;
   }
   const waitedMs = shown.lengthMs - (shown.baseline?.lengthMs ?? 0);

@@ -95,6 +95,8 @@ type Reading = Signs & {
   /** It is somewhere in the output, where clients also log errors that they then retry. */
   readonly isLogged: boolean;
   readonly isRetried: boolean;
+  /** The same write succeeded later, from any client: a script starts a new one for each request. */
+  readonly isWrittenAgain: boolean;
   /** The request was retried, or its keys were looked at again. */
   readonly isFollowedUp: boolean;
   /** The same where the same assertion fails, and not with the injected error. */
@@ -117,12 +119,24 @@ function rankOf(shown: Attempt, reading: Reading, promise: string | undefined): 
   if (promise !== undefined && (reading.hasGivenUp === true || (isSingle && isReported))) {
     return rankingBy('gave-up', `The application gave up at this request, although ${promise}.`);
   }
+  // Without a runner's report, a client's warning cannot be told from the reason for the failure.
+  const isOpaque = shown.result === undefined;
+  if (isReported && isOpaque && reading.isWrittenAgain) {
+    return rankingBy(
+      'unexplained',
+      'the command printed the injected error, but failed although it then repeated the write successfully',
+    );
+  }
   if (isReported) return passedUp;
   const isHung = shown.isHung && kind === undefined;
   // Without a failed assertion to read, the log has to do: a test hangs when a thread of it has ended with the error.
   const isUnread = shown.result?.failure?.file === undefined;
   const hasEndedWithIt = isLogged && isUnread && (isUnretried || (isHung && !isRetried));
-  if (hasEndedWithIt && promise === undefined) return passedUp;
+  if (hasEndedWithIt && promise === undefined) {
+    return isHung && isOpaque && shown.test === undefined
+      ? rankingBy('unexplained', 'the command printed the injected error, and then hung')
+      : passedUp;
+  }
   if (isHung)
     return rankingBy('hung', 'The application hung without reporting an error to the test.');
   if (hasCrashedOutsideTest(linesOf(shown)) || (kind === 'crash' && !isUnretried)) {
@@ -173,6 +187,7 @@ function readingOf(protocol: Protocol, shown: Attempt): Reading | undefined {
     symptom: isReported ? undefined : where,
     isLogged: linesOf(shown).some(showsError),
     isRetried,
+    isWrittenAgain: later.some(({ text, wrote = [] }) => text === hit?.text && wrote.length > 0),
     isFollowedUp: isRetried || later.some(({ keys = [] }) => haveCommonKeys(keys, hit?.keys ?? [])),
   };
   readings.set(shown, reading);

@@ -68,7 +68,7 @@ export function sentenceOnTime({ coverage, untried, similar }: Findings): string
     return `A single run takes longer than the time limit of ${roughly(spentMs)}, and each fault needs its own run. Raise --time.`;
   }
   const take = `A complete search would take about ${roughly(completeMs)}`;
-  if (untried.length + unrun.length === 0) return `${take}.`;
+  if (untried.length + unrun.length === 0) return `${take}, including the similar requests.`;
   const without = similar.length > 0 ? ', not counting similar requests' : '';
   return `${take}${without}. Raise --time, or split the search across machines with --shard.`;
 }

@@ -104,7 +104,7 @@ function accountOf(found: Findings): readonly string[] {
     ...(similar.length === 0
       ? []
       : [
-          `- ${counted(similar.length, 'fault')} at similar requests not tried${findings.some(isFresh) ? ' (Corral tries these once the findings are fixed or accepted)' : ''}\n`,
+          `- ${counted(similar.length, 'fault')} on similar requests not tried${findings.some(isFresh) ? ' (Corral tries these once the findings are fixed or accepted)' : ''}\n`,
         ]),
     ...sentences.flatMap((one) => (one === undefined ? [] : `${one}\n`)),
   ];

@@ -61,9 +61,7 @@ export async function listTests(wishes: WholeSearch, place: Place): Promise<List
     if (isAskedFor) {
       throw new ClusterError('E_USAGE', `cannot list the tests: ${error.message}`);
     }
-    say(
-      `cannot list the tests, so each run executes the whole command (see --list): ${error.message}\n`,
-    );
+    say(`each run executes the whole command (see --list): ${error.message}\n`);
     return wholeCommand;
   }
 }

@@ -73,7 +73,9 @@ function describeDegraded({ status, faults }: VerdictView): Verdict {
   const slow = slowOf(status);
   if (slow.length === 0) {
     const left =
-      status.tolerates === 0 ? 'one more loss stops writes' : `can lose ${status.tolerates} more`;
+      status.tolerates === 0
+        ? 'one more failure loses quorum'
+        : `can lose ${status.tolerates} more`;
     return { title: 'DEGRADED', words: `${up} · ${left}` };
   }
   const writes = hasQuorum(members) ? 'writes are possible' : 'unknown whether writes are possible';
