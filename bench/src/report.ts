@@ -96,7 +96,7 @@ Each round measures both sides, one after the other, after a warm-up. Values are
 the median of the per-round ratios, so it can differ from the quotient of the two values.
 
 ${versions(results)}${roundsPlayed(results)}
-${earlierRuns(results)}
+${earlierRuns(results, commit)}
 ![ratios](${picture})
 
 ${table.map((cells) => `| ${cells.join(' | ')} |`).join('\n')}
@@ -202,10 +202,10 @@ function roundsPlayed(results: readonly Result[]): string {
     .join('\n');
 }
 
-function earlierRuns(results: readonly Result[]): string {
+function earlierRuns(results: readonly Result[], current: string): string {
   const commits = [...new Set(results.map(({ commit }) => commit))];
   return commits
-    .filter((commit) => commit !== undefined)
+    .filter((commit) => commit !== undefined && commit !== current)
     .map((commit) => {
       const of = results.filter((result) => result.commit === commit);
       return `\nFrom an earlier run, at commit ${commit}: ${of.map(({ id }) => id).join(', ')}.\n`;

@@ -123,6 +123,7 @@ it('what was written can be read again, and then tells which commit it is of', (
   expect(renderMarkdown(again, { ...about, commit: 'def5678' }, 'results.svg')).toContain(
     'From an earlier run, at commit abc1234: put, start.',
   );
+  expect(renderMarkdown(again, about, 'results.svg')).not.toContain('earlier run');
 });
 
 it('results beside another opponent are not mixed in', () => {

@@ -54,7 +54,7 @@ describe('renderHistory', () => {
     const undecided = checkHistory(good, { stepsMax: 0 });
 
     expect(renderHistory(checkHistory(good), good)).toContain('All 300 operations');
-    expect(renderHistory(undecided, good)).toContain('The result is inconclusive');
+    expect(renderHistory(undecided, good)).toContain('The result is undecided');
   });
 });
 
