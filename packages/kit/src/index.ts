@@ -103,6 +103,7 @@ export {
   /** Its former name. */
   CallParams as Words,
   UnprovenError,
+  callMax,
   sendCall,
   serveCalls,
 } from './net/calls.js';

@@ -7,6 +7,7 @@ import {
   CallError,
   ClusterError,
   UnprovenError,
+  callMax,
   describeLimit,
   errorMessage,
   sendCall,
@@ -19,8 +20,6 @@ import { knownKeeper } from './known-keeper.js';
 
 /** A keeper that is well answers at once, also on a busy machine. */
 const proofWithinMs = 10_000;
-/** The keeper closes the connection on a longer call (`serveCalls`), which would look as if it were not running. */
-const callLengthMax = 4 * 1024 * 1024;
 /** With its field name. */
 const secretLengthMax = 64;
 
@@ -58,8 +57,9 @@ export async function callKeeper(
   params: Call['params'] = {},
   options: CallOptions = {},
 ): Promise<unknown> {
-  if (JSON.stringify({ method, params }).length + secretLengthMax > callLengthMax) {
-    const limit = describeLimit(callLengthMax);
+  // The keeper would close the connection, which looks as if it were not running.
+  if (JSON.stringify({ method, params }).length + secretLengthMax > callMax) {
+    const limit = describeLimit(callMax);
     const message = `the "${method}" request to the cluster daemon is larger than the limit of ${limit}`;
     throw new ClusterError('E_FAILED', message);
   }

@@ -50,7 +50,7 @@ export function readLimitedSync(file: string | number, bytesMax: number): Buffer
 }
 
 function refuseLargeFile(path: string, bytesMax: number): void {
-  // Any other problem is reported by the attempt to open it.
+  // A missing file is reported by the attempt to open it.
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats?.isFile() === true && stats.size > bytesMax) throw new TooLargeError(bytesMax);
 }

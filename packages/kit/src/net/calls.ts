@@ -12,8 +12,8 @@ import { basename, dirname } from 'node:path';
 import { CodedError, errorMessage, systemErrorCode } from '../errors/errors.js';
 import type { Remedy } from '../errors/remedies.js';
 
-/** A change of code comes as one line. */
-const callMax = 4 * 1024 * 1024;
+/** A change of code comes as one line. The server closes the connection on a longer call. */
+export const callMax = 4 * 1024 * 1024;
 /** No answer is nearly as long. A caller that leaves more unread has been stopped, and is let go. */
 const answerMax = 32 * 1024 * 1024;
 

@@ -141,7 +141,6 @@ async function bodyOf(request: IncomingMessage, bytesMax: number): Promise<Buffe
 }
 
 /** The size of a message that is not read to its end is unknown, so that of its JSON is stated. */
-/** `size` is that of the JSON, since the message has not been encoded yet. */
 function tooLarge(size: number, bytesMax: number): GrpcError {
   const message = `grpc: received message larger than max (${size} vs. ${bytesMax})`;
   return new GrpcError(grpcStatus.resourceExhausted, message);
