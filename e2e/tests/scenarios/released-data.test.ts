@@ -12,7 +12,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { member, serve } from '../../support/serve.js';
 
 const top = join(import.meta.dirname, '../../..');
-const releases = ['697853d', '1d3751a6', 'd0acffe8', '745b3ee7'] as const;
+const releases = ['697853d', '1d3751a6', 'd0acffe8', '745b3ee7', 'f94488f1'] as const;
 type Release = (typeof releases)[number];
 
 /** A copy of one of the folders that the release stored. */
@@ -110,6 +110,7 @@ describe.each([
   ['1d3751a6', '4a356d7ea8aeb856'],
   ['d0acffe8', '4a4d1f76f7cae856'],
   ['745b3ee7', '614e338d30af33ad'],
+  ['f94488f1', '3a1fa5a19c41fe10'],
 ] as const)('data of %s for the v3 API', (release, lease) => {
   const keysOf = (text: string): unknown => (JSON.parse(text) as { readonly kvs: unknown }).kvs;
   const told = (what: string): unknown =>
@@ -130,7 +131,11 @@ describe.each([
   });
 });
 
-describe.each(['d0acffe8', '745b3ee7'] as const)('data of %s for both APIs', (release) => {
+describe.each([
+  ['d0acffe8', 201],
+  ['745b3ee7', 201],
+  ['f94488f1', 500],
+] as const)('data of %s for both APIs', (release, worstAddStatus) => {
   it('a member has the v2 keys beside those of v3', async () => {
     const url = await member(stored(release, 'v3'), '--enable-v3');
 
@@ -160,15 +165,18 @@ describe.each(['d0acffe8', '745b3ee7'] as const)('data of %s for both APIs', (re
       ['kept/k3', 'v3'],
       ['\xff\0\xfe', '\xc3(\x80'],
     ]);
-    // It keeps the defaults of 2.3. Those of a new cluster refuse a third member that has not started, at the latest.
+    // A cluster keeps its defaults. Those of etcd 2.3 accept any number of unstarted members, while those of 3.6 (from
+    // f94488f1 on) reject the third at the latest.
+    const statuses: number[] = [];
     for (const port of await freePorts(3)) {
       const added = await fetch(`${url}/v2/members`, {
         method: 'POST',
         headers: { 'Content-Type': 'application/json' },
         body: JSON.stringify({ peerURLs: [`http://127.0.0.1:${port}`] }),
       });
-      expect(added.status, await added.text()).toBe(201);
+      statuses.push(added.status);
     }
+    expect(Math.max(...statuses)).toBe(worstAddStatus);
   });
 });
 
@@ -191,13 +199,17 @@ describe('data of 1d3751a6 with fleet', () => {
   });
 });
 
-describe('corral-try.json of 745b3ee7', () => {
+describe.each([
+  ['745b3ee7', []],
+  // Version 2 accepts a fault for one test.
+  ['f94488f1', ['--test', 'jobs.test.js > each letter is sent']],
+] as const)('corral-try.json of %s', (release, testFlags) => {
   it('still accepts its finding', async () => {
     const project = mkdtempSync(join(tmpdir(), 'corral-stored-'));
     onTestFinished(() => rmSync(project, { recursive: true, force: true }));
     cpSync(join(top, 'examples/jobs/node'), project, { recursive: true });
     cpSync(
-      join(top, 'e2e/corpus/released/745b3ee7-corral-try.json'),
+      join(top, `e2e/corpus/released/${release}-corral-try.json`),
       join(project, 'corral-try.json'),
     );
     writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
@@ -206,7 +218,7 @@ describe('corral-try.json of 745b3ee7', () => {
 
     const { stdout } = await promisify(execFile)(
       join(top, 'packages/cli/bin/corral'),
-      ['try', '--only', id, '-o', 'json', '--', 'node', '--test', 'jobs.test.js'],
+      ['try', ...testFlags, '--only', id, '-o', 'json', '--', 'node', '--test', 'jobs.test.js'],
       { cwd: project, env: { ...process.env, CORRAL_HOME: project, CORRAL_RUNTIME: 'process' } },
     );
 
