@@ -10,7 +10,7 @@ import { planCloudConfig } from '../src/apply/plan.js';
 import { readBody } from './support/cloud-config.js';
 import { put, temporaryFolder, textOf } from './support/temporary.js';
 
-/** Applies `body`; `answers` are by the beginning of a command line, the rest succeeds. */
+/** Applies `body`; `results` are by the beginning of a command line, the rest succeeds. */
 async function apply(
   body: string,
   answers: Readonly<Record<string, Finished>> = {},

@@ -34,7 +34,7 @@ function parse(bytes: Buffer): UserData {
   return parseUserData(text, { notes });
 }
 
-/** Its findings, `down` lines further up, without those about other machines. */
+/** Its findings, `lineOffset` lines further up, without those about other machines. */
 function meaning(data: UserData, down = 0): unknown {
   if (data.kind !== 'cloud-config') return data;
   const moved = (key: string, value: unknown): unknown => {

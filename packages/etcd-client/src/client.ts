@@ -221,7 +221,7 @@ type Json = Readonly<Record<string, unknown>>;
 
 /**
  * Asks one of the APIs for members and users. Rejects with ClientError: the `code` of a refusal, or
- * E_UNKNOWN_OUTCOME; `look` says how to find out what became of a change.
+ * E_UNKNOWN_OUTCOME; `checkHint` says how to find out what became of a change.
  */
 export async function askJson(
   sender: EtcdSender,

@@ -281,7 +281,7 @@ async function noticeEnds(): Promise<void> {
 
 /**
  * Node runs its timers before it looks at its sockets. What came while this process was busy is in time,
- * so there is one more look before it is `onOver`.
+ * so there is one more look before it is `onTimeout`.
  */
 function limit(delayMs: number | undefined, onOver: () => void): Timer | undefined {
   if (delayMs === undefined) return undefined;

@@ -12,7 +12,7 @@ const eventAt = (index: number): unknown => ({
   node: { key: '/a', value: `v${index}`, createdIndex: index, modifiedIndex: index },
 });
 
-/** Members over one history of changes at /a: long polls, and whatever `mood` does instead. */
+/** Members over one history of changes at /a: long polls, and whatever `intercept` does instead. */
 class FakeStore {
   index = 100;
   oldest = 1;

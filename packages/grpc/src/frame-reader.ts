@@ -1,7 +1,7 @@
 // Cuts what a socket reads into frames, wherever the network has cut it.
 import { ConnectionError, frameBytesMax, frameHeadBytes, http2Error } from './frames.js';
 
-/** Gets one frame, whose payload lies in `bytes` from `begin` to `end`. */
+/** Gets one frame, whose payload lies in `bytes` from `start` to `end`. */
 export type FrameHandler = (
   type: number,
   flags: number,

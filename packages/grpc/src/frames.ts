@@ -102,7 +102,7 @@ export function writeFrameHead(
   writeStreamId(bytes, at, id);
 }
 
-/** Puts the id of a stream into the frame that begins at `at`. */
+/** Puts the id of a stream into the frame that begins at `offset`. */
 export function writeStreamId(bytes: Buffer, at: number, id: number): void {
   bytes[at + 5] = id >>> 24;
   bytes[at + 6] = id >>> 16;

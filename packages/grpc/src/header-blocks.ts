@@ -26,7 +26,7 @@ export class HeaderBlocks {
   readonly #services: Services;
   readonly #decoder = new HpackDecoder({ tableBytesMax, listBytesMax: headerListBytesMax });
   readonly #known = new Map<string, RequestHead>();
-  /** The table is as it was when all of `#known` was read. */
+  /** The table is as it was when all of `#cache` was read. */
   #knownAt = 0;
   #started: Started | undefined;
 
@@ -59,7 +59,7 @@ export class HeaderBlocks {
     return { block: Buffer.concat(started.parts), endsStream: started.endsStream };
   }
 
-  /** Reads the block in `bytes` from `begin` to `end`. */
+  /** Reads the block in `bytes` from `start` to `end`. */
   read(bytes: Buffer, begin: number, end: number): RequestHead {
     const decoder = this.#decoder;
     if (this.#knownAt !== decoder.changes) {

@@ -18,7 +18,7 @@ export class MessageReader {
     this.#isGzip = isGzip;
   }
 
-  /** Gives each message that ends within these bytes to `take`. Throws a `GrpcError` for one that is refused. */
+  /** Gives each message that ends within these bytes to `onMessage`. Throws a `GrpcError` for one that is refused. */
   read(bytes: Buffer, begin: number, end: number, take: (message: Buffer) => void): void {
     let at = begin;
     if (this.heldBytes > 0) {

@@ -11,7 +11,7 @@ export class Messages {
   #held: Buffer[] = [];
   #heldBytes = 0;
 
-  /** `unpack` reads a compressed message; one for which it gives undefined is left out. */
+  /** `decompress` reads a compressed message; one for which it gives undefined is left out. */
   constructor(unpack: Unpack = (message) => gunzipSync(message)) {
     this.#unpack = unpack;
   }

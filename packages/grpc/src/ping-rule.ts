@@ -15,7 +15,7 @@ export class PingRule {
     this.#intervalMs = intervalMs;
   }
 
-  /** A ping has come. `hasAnswered`: a call got something since the last one. False: there were too many. */
+  /** A ping has come. `hasSentToStream`: a call got something since the last one. False: there were too many. */
   allows(now: number, hasAnswered: boolean, hasCalls: boolean): boolean {
     const isEarly = now < this.#lastAt + (hasCalls ? this.#intervalMs : idleIntervalMs);
     this.#lastAt = now;

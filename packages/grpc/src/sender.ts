@@ -99,7 +99,7 @@ export class Sender {
     this.#bytes.set(frame, at);
   }
 
-  /** Sends a whole answer: the frames `head` and `last`, and a message between them. */
+  /** Sends a whole answer: the frames `headers` and `endFrame`, and a message between them. */
   answer(stream: Stream, head: Buffer, message: Uint8Array | LongMessage, last: Buffer): void {
     this.frame(head, stream.id);
     this.#send(stream, message);
@@ -263,7 +263,7 @@ export class Sender {
     return false;
   }
 
-  /** Gives streams their turns until the write is as long as `until`. */
+  /** Gives streams their turns until the write is as long as `lengthMax`. */
   #fill(streams: Set<Stream>, until: number): void {
     for (const stream of streams) {
       if (this.#length >= until || this.window <= 0) return;

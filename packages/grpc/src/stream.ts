@@ -69,7 +69,7 @@ export abstract class Stream {
     this.#unmadeBytes += length;
   }
 
-  /** How many of the next `length` bytes can be sent now. 0: they could not be made, and `broken` has heard why. */
+  /** How many of the next `length` bytes can be sent now. 0: they could not be made, and `handleGenerateError` has heard why. */
   make(length: number): number {
     if (this.#unmadeBytes === 0) return length;
     let made = -this.#offset;

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { GrpcError, grpcStatus } from '../src/index.js';
 import { call, framed, nodeClient, startServer } from './support/server.js';
 
-/** `claimed` stands for the length that the compressed message tells. */
+/** `declaredLength` stands for the length that the compressed message tells. */
 function framedGzip(message: Buffer, claimed = message.length): Buffer {
   const body = gzipSync(message);
   body.writeUInt32LE(claimed, body.length - 4);

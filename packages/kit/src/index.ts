@@ -1,4 +1,4 @@
-// The names that other packages may use.
+// The public API of the kit package.
 
 // errors
 export { CodedError, argumentsMessage, errorMessage, systemErrorCode } from './errors/errors.js';
@@ -24,14 +24,14 @@ export type { SplitLine } from './text/line-splitter.js';
 export { nearestName, typingMistakes } from './text/nearest-name.js';
 export { milliseconds, parseDuration } from './text/duration.js';
 export type { Duration } from './text/duration.js';
-// seams: time, chance and logging, which tests replace
+// seams: time, randomness and logging, which tests replace
 export { everyWith, setAwakeTimer, sleepWith, systemClock, uptimeMs } from './seams/clock.js';
 export type { Clock, Timer } from './seams/clock.js';
 export { randomPrng, seededPrng } from './seams/prng.js';
 export type { Prng } from './seams/prng.js';
 export { jsonLogger, pathForLog, silentLogger } from './seams/log.js';
 export type { LogFields, LogLevel, Logger } from './seams/log.js';
-// work that takes a while
+// retries and long-running work
 export { PollTimeoutError, backoff, poll } from './work/retry.js';
 export { Rounds } from './work/rounds.js';
 export type { Step } from './work/step.js';
@@ -45,7 +45,7 @@ export {
   readLimitedSync,
 } from './files/limited.js';
 export { replaceFile } from './files/replace-file.js';
-// this machine, its programs, and this process among them
+// the host machine, its programs and the current process
 export { defaultInterface, ownHome, ownMachineId, ownUserId } from './machine/identity.js';
 export {
   etcdShimDirectory,
@@ -68,7 +68,7 @@ export {
   renderFamily,
 } from './machine/metrics.js';
 export type { Labels } from './machine/metrics.js';
-// listening and dialling
+// listening and dialing
 export { drained } from './net/drained.js';
 export { clientNumber, dialMapFrom, dialVariable, homeFrom, hostHere } from './net/dial.js';
 export type { DialMap, Dialling } from './net/dial.js';
@@ -96,11 +96,11 @@ export { asksForWebSocket, takeConnection } from './net/take-connection.js';
 export { takeRawLines } from './net/raw-lines.js';
 export { WholeRequests, giveToNode, inFrontOfNode } from './net/whole-requests.js';
 export type { WholeRequest } from './net/whole-requests.js';
-// calls between our programs
+// RPC between Corral's programs
 export {
   CallError,
   CallParams,
-  /** Its former name. */
+  /** The former name of `CallParams`. */
   CallParams as Words,
   UnprovenError,
   callMax,
@@ -130,7 +130,7 @@ export { readClientTls } from './tls/client-tls.js';
 export type { ClientTls } from './tls/client-tls.js';
 export { TlsFiles, TlsFilesError, tlsReloadMs } from './tls/tls-files.js';
 export type { TlsFileNames, TlsProtocol, TlsFilesOptions } from './tls/tls-files.js';
-// the words of Go's programs
+// flags and value formats that are compatible with Go programs
 export { goFlagsMessage, parseGoBoolean, parseGoFlags } from './go/flags.js';
 export type { GoFlags, GoFlagsProblem } from './go/flags.js';
 export {
@@ -140,7 +140,7 @@ export {
   parseGoInteger,
   parseGoUnsigned,
 } from './go/values.js';
-// Corral's own programs
+// the programs that Corral ships
 export { componentImages, componentNames, ownPrograms, programsAt } from './bundle/own-programs.js';
 export type { OwnProgram, Renewal } from './bundle/own-programs.js';
 export { packageNames } from './bundle/package-names.js';

@@ -1,4 +1,4 @@
-// The names that pages in a browser may use, too: nothing here needs Node.
+// The browser-safe part of the API. Nothing exported here depends on Node.
 export { joined } from './errors/remedies.js';
 export type { NameFlag, Remedy } from './errors/remedies.js';
 export { lineParts } from './text/log-line.js';

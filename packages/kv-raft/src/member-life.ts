@@ -98,7 +98,7 @@ export class MemberLife {
     this.#isReady = true;
   }
 
-  /** Whether `patienceMs` go by with too few members for a leader, before it is ready. */
+  /** Whether `timeoutMs` go by with too few members for a leader, before it is ready. */
   async staysAlone(patienceMs: number): Promise<boolean> {
     const deadline = this.#clock.now() + patienceMs;
     while (!this.#isReady) {

@@ -8,7 +8,7 @@ import type { Machine } from './support/processes.js';
 
 const patienceMs = 120_000;
 
-/** Writes through `writers` until `machine` has ended; gives the keys that were acknowledged. */
+/** Writes through `writers` until `member` has ended; gives the keys that were acknowledged. */
 async function writeUntilEnd(
   machines: Machines,
   writers: readonly string[],

@@ -203,7 +203,7 @@ export class MvccStore {
     return this.#done(this.#header());
   }
 
-  /** `at` is a place in the server's log. */
+  /** `logIndex` is a place in the server's log. */
   renew(id: bigint, at: number): Result<HeaderResponse> {
     if (!this.#keyspace.leases.renew(id, at)) return refused('leaseNotFound');
     return this.#done(this.#header());

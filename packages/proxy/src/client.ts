@@ -20,7 +20,7 @@ export interface Client {
   readonly isGone: boolean;
   /** Called when it leaves before it has its answer. */
   onGone: (() => void) | undefined;
-  /** Passes a part of the answer on. False: the next one has to wait until `go` is called. */
+  /** Passes a part of the answer on. False: the next one has to wait until `onDrain` is called. */
   pass(piece: Piece, go: () => void): boolean;
   /** The answer does not come to its end. */
   breakOff(): void;
@@ -94,7 +94,7 @@ export class PlainClient implements Client {
   #isChunked = false;
   #isLast = false;
 
-  /** Serves `socket`, behind `firstBytes`, until something comes that `toNode` has to take over. */
+  /** Serves `socket`, behind `firstBytes`, until something comes that `toNodeServer` has to take over. */
   constructor(
     service: PlainService,
     socket: Socket,
@@ -153,7 +153,7 @@ export class PlainClient implements Client {
     return `${text}Connection: ${this.#isLast ? 'close' : 'keep-alive'}\r\n\r\n`;
   }
 
-  /** An answer is written; `isRead`: the system has taken all of it. */
+  /** An answer is written; `isFlushed`: the system has taken all of it. */
   #goOn(isRead: boolean): void {
     const socket = this.#socket;
     this.#isAsking = false;

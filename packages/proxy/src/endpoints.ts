@@ -25,7 +25,7 @@ export class Endpoints {
     return this.#list.length;
   }
 
-  /** Endpoints that may be tried at `now` (monotonic ms): `first`, or the one whose turn it is, first. */
+  /** Endpoints that may be tried at `now` (monotonic ms): `preferred`, or the one whose turn it is, first. */
   available(now: number, first?: string): readonly string[] {
     const urls = this.#list
       .filter((endpoint) => endpoint.unavailableUntil <= now)

@@ -107,7 +107,7 @@ export function markFailed(
   onFailure();
 }
 
-/** What clients are told. `tried` members have failed. */
+/** What clients are told. `triedCount` members have failed. */
 const refusals = {
   nobody: 'proxy: zero endpoints currently available',
   noAnswer: (tried: number): string => `proxy: unable to get response from ${tried} endpoint(s)`,

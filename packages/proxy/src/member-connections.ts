@@ -161,7 +161,7 @@ export class MemberConnection {
     if (this.#socket.writableCorked === 0) this.#limitSilence();
   }
 
-  /** `asker` waits no more. If nobody else does, the connection ends. */
+  /** `listener` waits no more. If nobody else does, the connection ends. */
   leave(asker: Asker, reason: string, isStale = false): void {
     const asked = this.#asked.find((one) => one.asker === asker);
     if (asked === undefined) return;

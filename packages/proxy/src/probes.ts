@@ -25,7 +25,7 @@ export class Probes {
     this.#connections = new MemberConnections(options);
   }
 
-  /** True nearly always: then a request needs no `servingFirst`. */
+  /** True nearly always: then a request needs no `sortServingFirst`. */
   allServe(urls: readonly string[]): boolean {
     return urls.every((url) => this.#serves(url));
   }

@@ -24,7 +24,7 @@ export function headOf({ method, url, rawHeaders }: IncomingMessage): Buffer {
   return Buffer.from(`${text}\r\n`, 'latin1');
 }
 
-/** Joins `client` with a member that can be reached; never rejects. `line`: its request, if it is of HTTP/1.1. */
+/** Joins `client` with a member that can be reached; never rejects. `requestLine`: its request, if it is of HTTP/1.1. */
 export async function joinToMember(
   options: ForwardOptions,
   client: Socket,

@@ -45,7 +45,7 @@ function ask(url: string, paths: readonly string[], method = 'GET', headers = {}
 const answerTo = (path: string, more = ''): string =>
   `HTTP/1.1 200 OK\r\n${more}Content-Length: ${path.length}\r\n\r\n${path}`;
 
-/** A member that gives the paths that come in one piece to `act`. */
+/** A member that gives the paths that come in one piece to `onBatch`. */
 const piecewise = (act: (paths: readonly string[], socket: Socket) => void) =>
   rawMember((socket) => {
     socket.on('data', (bytes: Buffer) =>

@@ -114,7 +114,7 @@ export class RaftNode {
   }
 
   /**
-   * Appends a command to the log of the leader; refused elsewhere. `askedBy` is another member whose
+   * Appends a command to the log of the leader; refused elsewhere. `requester` is another member whose
    * client waits for the outcome.
    */
   propose(data: Uint8Array, askedBy?: NodeId): Proposed | Refusal {
@@ -132,7 +132,7 @@ export class RaftNode {
   }
 
   /**
-   * Asks for a linearizable read; `id` comes back in Ready.reads or Ready.failedReads. `askedBy` is another member that
+   * Asks for a linearizable read; `id` comes back in Ready.reads or Ready.failedReads. `requester` is another member that
    * waits for it. With `askerConfirms` that member must have taken this one for its leader after the read began.
    */
   requestRead(id: number, askedBy?: NodeId): { readonly ok: true } | Refusal {
@@ -338,7 +338,7 @@ export class RaftNode {
   }
 
   /**
-   * Saves that are still out say nothing about entries from `first` on any more, not even when an
+   * Saves that are still out say nothing about entries from `firstReplaced` on any more, not even when an
    * equal entry comes back later: on the disk it is replaced in between.
    */
   #forgetReplaced(first: Index | undefined): void {

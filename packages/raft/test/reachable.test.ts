@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { defaultConfig } from '../src/index.js';
 import { Bench, grant } from './support/bench.js';
 
-/** What `bench` says when it is connected to each of `nodes`. */
+/** What `harness` says when it is connected to each of `nodes`. */
 function told(bench: Bench, ...nodes: readonly string[]): unknown[] {
   bench.settle();
   for (const node of nodes) bench.core.reportReachable(node);

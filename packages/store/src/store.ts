@@ -110,7 +110,7 @@ export class Store {
   /**
    * Removes every node whose expiration is at or before `now` (epoch milliseconds, the leader's
    * clock): one event and one index each, in order of expiration. What goes with an expired
-   * directory has no event of its own. With `most`, another call goes on after so many.
+   * directory has no event of its own. With `limit`, another call goes on after so many.
    */
   expire(now: number, most = Infinity): readonly Event[] {
     const events: Event[] = [];

@@ -38,7 +38,7 @@ export class Tree {
     return node.epoch === epochAlways && this.#permanent.has(node);
   }
 
-  /** The node at a clean path, or undefined; `blockage` tells why. */
+  /** The node at a clean path, or undefined; `explainMissing` tells why. */
   find(path: string): TreeNode | undefined {
     if (path === '/') return this.root;
     let at: TreeNode | undefined = this.root;

@@ -51,7 +51,7 @@ export function writeGaps(history: History, count = 10): readonly WriteGap[] {
     })
     .sort((a, b) => b.to - a.to);
   const gaps: { from: number; to: number }[] = [];
-  // From the end back: `wanted` is the first call of all that came to an end later.
+  // From the end back: `earliestInvocation` is the first call of all that came to an end later.
   let wanted = Infinity;
   let to: number | undefined = tries[0]?.to;
   for (const attempt of tries) {

@@ -15,7 +15,7 @@ export type Explanation = {
   readonly impossible: Operation;
 };
 
-/** Explains why `found`, the search over all operations on a key, found no order. */
+/** Explains why `result`, the search over all operations on a key, found no order. */
 export function explain(
   operations: readonly Operation[],
   found: Found,
@@ -103,7 +103,7 @@ function sentence(operations: readonly Operation[], impossible: Operation, state
   return `${describe(impossible)}, but the key was ${describeVersion(versionOf(state))} at that point`;
 }
 
-/** `late` began when `known` had ended, and was told less. */
+/** `stale` began when `earlier` had ended, and was told less. */
 export function tooOld(late: Operation, known: Operation): string {
   const gap = (late.invokedAt - (known.returnedAt ?? 0)).toFixed(1);
   const place = known.key === late.key ? '' : ` on ${known.key}`;

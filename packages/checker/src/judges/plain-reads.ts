@@ -43,7 +43,7 @@ export function judgePlainRead(
   );
 }
 
-/** A member that has come to index `told`, `exactly` or further, shows no such key. */
+/** A member that has come to index `told`, `isExact` or further, shows no such key. */
 function judgeAbsence(
   read: Operation,
   told: number,

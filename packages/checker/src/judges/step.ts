@@ -30,7 +30,7 @@ export type State = {
   readonly versions: number;
   /** Index of the last of them; 0 before the first. */
   readonly last: number;
-  /** Index of the present state: `last`, or `unseen` after a write that nobody saw. */
+  /** Index of the present state: `lastIndex`, or `unobservedIndex` after a write that nobody saw. */
   readonly index: number;
   readonly present: boolean;
   readonly value: string | undefined;
@@ -74,7 +74,7 @@ export class Step {
   }
 }
 
-/** Whether `step` may happen in `state`, when `upcoming` is the index of the next seen version. */
+/** Whether `step` may happen in `state`, when `nextVersionIndex` is the index of the next seen version. */
 export function fits(step: Step, state: State, upcoming: number): boolean {
   if (step.index !== 0 && step.index !== state.index) return false;
   if (step.presence !== 'any' && (step.presence === 'present') !== state.present) return false;

@@ -20,7 +20,7 @@ export type WatchOptions = {
   readonly transactions?: boolean;
 };
 
-/** `known` are changes that certainly happened: acknowledged writes, or what the logs hold. */
+/** `knownChanges` are changes that certainly happened: acknowledged writes, or what the logs hold. */
 export function checkWatch(
   watchers: readonly Watcher[],
   known: readonly Change[] = [],
@@ -52,7 +52,7 @@ export function checkWatch(
   return { kind: 'complete', watchers: watchers.length, changes: all.length };
 }
 
-/** `other` is what others know of the same change. */
+/** `expected` is what others know of the same change. */
 function judgeNext(
   change: Change,
   last: number,
@@ -85,7 +85,7 @@ function checkWhole(
     return violation(watcher, after + 1, `${reason}, only ${next - after} changes later`);
   }
   const seen = new Set(changes.map(idOf));
-  // `all` is sorted by index, so one pass over the cleared ranges is enough. The next one is last.
+  // `allChanges` is sorted by index, so one pass over the cleared ranges is enough. The next one is last.
   const ranges = cleared.toSorted((a, b) => b.after - a.after);
   let clearedBelow = -Infinity;
   for (const change of all) {

@@ -2,7 +2,7 @@
 import { escapeHtml } from './escape.js';
 import { style } from './style.js';
 
-/** `body` is HTML, `title` is text, `more` is CSS behind that of all pages. */
+/** `body` is HTML, `title` is text, `extraCss` is CSS behind that of all pages. */
 export function htmlPage(title: string, body: readonly string[], more = ''): string {
   return [
     '<!doctype html>',

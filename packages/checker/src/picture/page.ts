@@ -10,7 +10,7 @@ import { makeScene } from './scene.js';
 import { renderTimeline } from './timeline.js';
 
 /**
- * The page. `#first-error` is the operation that cannot be. `wrong` are sentences on what else was found, by the judges
+ * The page. `#first-error` is the operation that cannot be. `otherViolations` are sentences on what else was found, by the judges
  * of watchers and locks.
  */
 export function renderHistory(

@@ -30,7 +30,7 @@ function someOrder(left: readonly Operation[], named: readonly number[], state: 
   });
 }
 
-/** Whether `late` began when `known` had ended, and yet was done at a smaller index of the store. */
+/** Whether `later` began when `earlier` had ended, and yet was done at a smaller index of the store. */
 function isOutOfOrder(known: Operation, late: Operation): boolean {
   if (endOf(known) >= late.invokedAt) return false;
   const [before, after] = [known, late].map(({ action, outcome }) => {

@@ -66,7 +66,7 @@ function nameOf(path: readonly string[]): string {
   return `"${path.map((key) => `${key.replaceAll('_', '-')}:`).join(' ')}"`;
 }
 
-/** `begin` is the first character behind the key. */
+/** `firstChar` is the first character behind the key. */
 export function typeHint(node: TreeNode, schema: Schema, begin: string | undefined): string {
   if (node.kind === 'null') {
     return begin === '#' ? 'it is empty: "#" starts a comment' : 'it is empty';

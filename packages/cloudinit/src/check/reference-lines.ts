@@ -55,7 +55,7 @@ export class ReferenceLines {
   }
 }
 
-/** The index of the first of these rising lines that is not before `from`. */
+/** The index of the first of these rising lines that is not before `startLine`. */
 function firstFrom(lines: readonly number[], from: number): number {
   let low = 0;
   let high = lines.length;

@@ -103,7 +103,7 @@ function adviseOnSecond(unit: TreeNode, before: TreeNode): Advice[] {
   return [{ rule: 'unit-repeated', at, message: `${where}, with the same ${what}`, hint }];
 }
 
-/** `isNamed` says that something else in the file may start it. */
+/** `isReferenced` says that something else in the file may start it. */
 function adviseOnStart(unit: TreeNode, name: string, isNamed: (name: string) => boolean): Advice[] {
   const enable = entryOf(unit, 'enable');
   const [isEnabled, command] = [isOn(unit, 'enable'), textOf(unit, 'command')];

@@ -202,7 +202,7 @@ class Validator {
   }
 }
 
-/** Without `known`, a key that is nearly right is not looked for. */
+/** Without `knownKeys`, a key that is nearly right is not looked for. */
 function keyHint(
   key: string,
   place: Place,

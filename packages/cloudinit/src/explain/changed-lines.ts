@@ -12,7 +12,7 @@ const contextLines = 3;
 const cellsMax = 4_000_000;
 
 /**
- * Hunks with three lines around each change; empty where the texts are equal. `shown` are the lines as they
+ * Hunks with three lines around each change; empty where the texts are equal. `display` are the lines as they
  * may be printed, one for each line that is compared.
  */
 export function changedLines(

@@ -107,7 +107,7 @@ class PlainReader {
     return { kind: 'list', items, at };
   }
 
-  /** The value behind a key or a dash, which stands in `parent`. Goes on to the line behind it. */
+  /** The value behind a key or a dash, which stands in `parentColumn`. Goes on to the line behind it. */
   #value(column: number, parent: number, isOfKey: boolean): TreeNode {
     const begin = this.#text[column];
     if (begin === undefined || (begin === '#' && this.#match(comment, column) !== undefined)) {

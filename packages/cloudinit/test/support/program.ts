@@ -22,7 +22,7 @@ export class QuickClock extends ManualClock {
   }
 }
 
-/** Programs are noted and succeed, unless `answer` has another end for them. */
+/** Programs are noted and succeed, unless `fakeResult` has another end for them. */
 export function machineAt(
   root: string,
   answer: (line: string) => Finished | undefined = () => undefined,

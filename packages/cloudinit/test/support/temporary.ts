@@ -18,7 +18,7 @@ export function temporaryFolder(): { readonly path: string } & Disposable {
   return { path, [Symbol.dispose]: () => rmSync(path, { recursive: true, force: true }) };
 }
 
-/** Writes a file below `folder`, with the folders on its way; gives its place. */
+/** Writes a file below `dir`, with the folders on its way; gives its place. */
 export function put(folder: string, path: string, text: string | Buffer): string {
   const place = join(folder, path);
   mkdirSync(dirname(place), { recursive: true });
@@ -30,7 +30,7 @@ export function textOf(folder: string, path: string): string {
   return readFileSync(join(folder, path), 'utf8');
 }
 
-/** Every file below `folder` as "PATH MODE" and its text, links as "PATH -> TARGET", sorted. */
+/** Every file below `dir` as "PATH MODE" and its text, links as "PATH -> TARGET", sorted. */
 export function treeText(folder: string, below = ''): string {
   const out: string[] = [];
   for (const name of readdirSync(join(folder, below)).sort()) {

@@ -46,7 +46,7 @@ export async function guestPermissions(
   }
 }
 
-/** `why` authentication is off in v2, if it is. `guest` is undefined when that role cannot be read. */
+/** `disabledReason` authentication is off in v2, if it is. `guest` is undefined when that role cannot be read. */
 export function v2Warnings(
   why: string | undefined,
   guest: Permissions | undefined,
@@ -75,7 +75,7 @@ export function v2Warnings(
   ];
 }
 
-/** `why` authentication is off in v3, if it is. */
+/** `disabledReason` authentication is off in v3, if it is. */
 export function v3Warnings(why: string | undefined, launcher?: Launcher): readonly string[] {
   if (why === undefined) return [];
   const members = 'Members can be changed through v3 without a password, as in etcd 3.4';

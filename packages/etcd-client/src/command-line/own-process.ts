@@ -7,7 +7,7 @@ import type { Io, ProgramOptions } from './io.js';
 import { foundProgram } from './store-program.js';
 
 export type OwnProcess = Pick<Io, 'stdout' | 'stderr' | 'runProgram'> & {
-  /** Undefined where the command line is not what it was, which has been said; `how` says what to do. */
+  /** Undefined where the command line is not what it was, which has been said; `advice` says what to do. */
   readonly givenWords: (how: string) => readonly string[] | undefined;
 };
 

@@ -13,7 +13,7 @@ export function notStarted(task: string, error: unknown): string {
 }
 
 /**
- * The words that start a program of ours: a command in one of `folders`, or the file that the package and images
+ * The words that start a program of ours: a command in one of `dirs`, or the file that the package and images
  * have in its place. Others, and ours where it is installed elsewhere, are looked for on PATH.
  */
 export function foundProgram(

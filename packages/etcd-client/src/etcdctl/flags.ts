@@ -23,7 +23,7 @@ const credentialsOfV3: readonly Flag[] = ['user', 'password'].map((name) => {
   return { names: [name], value: { text: 'value' }, usage: '' };
 });
 
-/** Throws EtcdctlUsageError with what to print. `isFree`: no API is chosen, so v3's flags for credentials work too. */
+/** Throws EtcdctlUsageError with what to print. `mayUseBothApis`: no API is chosen, so v3's flags for credentials work too. */
 export function parseCommandLine(words: readonly string[], isFree = false): Parsed {
   const head = readFlags(words, [...globalFlags, ...(isFree ? credentialsOfV3 : [])], undefined);
   let [command = '', ...rest] = head.rest;
@@ -45,7 +45,7 @@ export function parseCommandLine(words: readonly string[], isFree = false): Pars
 }
 
 /**
- * With `command` its flags, also between the first `wordsMax` words; without one the flags before
+ * With `command` its flags, also between the first `positionalsMax` words; without one the flags before
  * the command.
  */
 function readFlags(

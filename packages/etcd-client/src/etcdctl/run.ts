@@ -26,7 +26,7 @@ import { noSuchTopic, wantedHelp } from './wanted-help.js';
 /** The end of a command that has found no v2 API, before it has asked for anything. */
 class WithoutV2 extends EtcdctlExit {}
 
-/** Runs one command line, or `withoutV2` where the cluster has no v2 API; gives the exit code. Never rejects. */
+/** Runs one command line, or `v3Fallback` where the cluster has no v2 API; gives the exit code. Never rejects. */
 export async function runEtcdctl(
   words: readonly string[],
   io: Io,

@@ -85,7 +85,7 @@ async function healthOf(context: Context, endpoint: Endpoint): Promise<Health> {
   return { endpoint: endpoint.name, health: error === '', took, error };
 }
 
-/** Asks one after the other; `complain` names an endpoint that fails. */
+/** Asks one after the other; `describeFailure` names an endpoint that fails. */
 async function askEach<T>(
   context: Context,
   ask: (endpoint: Endpoint) => Promise<T>,

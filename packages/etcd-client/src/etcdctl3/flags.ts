@@ -39,7 +39,7 @@ export class Flags {
     this.#known = new Map(known.map((flag) => [flag.name, flag]));
   }
 
-  /** Throws Exit when it is no such value. `as`: how the flag was written. */
+  /** Throws Exit when it is no such value. `spelling`: how the flag was written. */
   set(name: string, value: string, as = `--${name}`): void {
     const why = problemOf(this.#flag(name).kind, value);
     if (why !== undefined) throw usage(`invalid argument "${value}" for "${as}" flag: ${why}`);

@@ -10,7 +10,7 @@ export class Login {
   readonly #clock: Clock;
   readonly #ask: () => Promise<string | undefined>;
   #asked: Promise<Answer> | undefined;
-  /** What `#asked` has given. */
+  /** What `#pending` has given. */
   #answer: Answer | undefined;
 
   constructor(clock: Clock, ask: () => Promise<string | undefined>) {
@@ -33,7 +33,7 @@ export class Login {
     }
   }
 
-  /** The next call logs in anew, unless somebody did since `refused` was given. */
+  /** The next call logs in anew, unless somebody did since `rejectedToken` was given. */
   renew(refused = this.#answer?.token): void {
     if (this.#answer === undefined || this.#answer.token !== refused) return;
     this.#answer = undefined;

@@ -46,7 +46,7 @@ export async function* watchRange(
 
 /**
  * The answers of a watch that have events, and with `progressNotify` those that have none. Throws Etcd3ApiError
- * when the cluster ends it: most of all when the wanted history has been compacted. `onBegin` is told of the
+ * when the cluster ends it: most of all when the wanted history has been compacted. `onStarted` is told of the
  * revision behind which it begins.
  */
 export async function* watchResponses(

@@ -26,7 +26,7 @@ beforeAll(async () => {
 });
 afterAll(() => server?.stop());
 
-/** Ends the command when it has printed `lines` lines. */
+/** Ends the command when it has printed `lineCount` lines. */
 async function untilLines(
   command: string,
   words: readonly string[],

@@ -32,7 +32,7 @@ async function history(changes: readonly Change[]): Promise<FakeMember> {
 
 type Started = { readonly words: readonly string[]; readonly variables: unknown };
 
-/** Runs until the program was started `times` times, then sends the signal. */
+/** Runs until the program was started `invocationCount` times, then sends the signal. */
 async function execWatch(
   member: FakeMember,
   words: readonly string[],

@@ -49,7 +49,7 @@ async function listening(
   return { url: `http://127.0.0.1:${port}`, sockets, count: () => accepted };
 }
 
-/** Reads each request whole, then lets `answer` do what it likes with the response. */
+/** Reads each request whole, then lets `respond` do what it likes with the response. */
 export async function fakeMember(
   answer: (response: ServerResponse, seen: Seen) => void,
 ): Promise<FakeMember> {
@@ -100,7 +100,7 @@ export function newFolder(): string {
   return folder;
 }
 
-/** Takes connections and does `act` with each; reads nothing by itself. */
+/** Takes connections and does `onConnection` with each; reads nothing by itself. */
 export async function fakeTcp(act: (socket: Socket) => void): Promise<{ readonly url: string }> {
   const server = createTcpServer(act);
   return { url: (await listening(server)).url };

@@ -10,8 +10,8 @@ import type { FakeMember } from '../support/fakes.js';
 type Keys = MessageOf<typeof rpcs.range.response>['kvs'];
 
 /**
- * Grants leases of a minute, and puts whoever asks into the queue at revision 10. `queue` is what a range finds, one
- * element for each time; watches say `watched`.
+ * Grants leases of a minute, and puts whoever asks into the queue at revision 10. `rangeResults` is what a range finds, one
+ * element for each time; watches say `watchResponse`.
  */
 async function member(
   queue: readonly Sparse<Keys[number]>[][] = [],

@@ -52,7 +52,7 @@ export type HistoryHash = {
 /** The revision that was asked for is not there. */
 export class RevisionError extends CodedError<'E_REVISION'> {}
 
-/** The hash that an etcd tells of its keys at `asked`, 0 for the newest one. (etcd, storage/mvcc/hash.go) */
+/** The hash that an etcd tells of its keys at `requestedRevision`, 0 for the newest one. (etcd, storage/mvcc/hash.go) */
 export function historyHashOf(database: DatabaseReader, asked = 0): HistoryHash {
   const compactRevision = database.progress().compactRevision || -1;
   const { newest, kept } = survey(database, asked || Infinity);

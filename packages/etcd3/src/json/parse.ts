@@ -52,7 +52,7 @@ export class JsonCursor {
     else this.word(place);
   }
 
-  /** Goes through an object, which begins here. `member` takes the value; `at` is where its name begins. */
+  /** Goes through an object, which begins here. `onMember` takes the value; `at` is where its name begins. */
   object(member: (name: string, at: number) => void): void {
     this.#enter();
     if (this.peek() !== '}') {
@@ -120,7 +120,7 @@ export class JsonCursor {
     return this.text.slice(begin, this.#at);
   }
 
-  /** `true`, `false` or `null`. `place` says what is missing when none of them begins here. */
+  /** `true`, `false` or `null`. `context` says what is missing when none of them begins here. */
   word(place = 'looking for beginning of value'): string {
     const word = words[this.peek()] ?? this.#refuse(place);
     for (const letter of word) {

@@ -197,7 +197,7 @@ export function sentValue({ name, field }: Slot, message: Fields): unknown {
   return field.target === (message['target'] ?? 0) ? (value ?? field.zero) : undefined;
 }
 
-/** Writes the slots from `begin` to `end`, the last one first, as the writer goes. */
+/** Writes the slots from `start` to `end`, the last one first, as the writer goes. */
 export function writeFields(
   { slots }: Layout,
   message: Fields,

@@ -76,7 +76,7 @@ function countElements(layout: Layout, message: Fields): number {
   return count;
 }
 
-/** The rest of `room` bytes behind a message; below 0 as soon as that is certain. */
+/** The rest of `budget` bytes behind a message; below 0 as soon as that is certain. */
 function roomBehind(layout: Layout, message: Fields, room: number): number {
   const open = openSlotsOf(layout);
   for (const [index, slot] of layout.slots.entries()) {

@@ -22,7 +22,7 @@ export function hasLists(layout: Layout): boolean {
   return openSlotsOf(layout).length > 0;
 }
 
-/** The slots from `begin` to `end`. */
+/** The slots from `start` to `end`. */
 export function sizeOfFields(
   { slots }: Layout,
   message: Fields,

@@ -20,6 +20,6 @@ export type Backend = {
   /** For containers. */
   readonly mtu: number;
   readonly device?: Device;
-  /** `others` are the leases of this backend that other nodes have. */
+  /** `otherLeases` are the leases of this backend that other nodes have. */
   readonly wiring: (own: Subnet, others: readonly Lease[]) => Wiring;
 };

@@ -51,7 +51,7 @@ type VxlanJson = {
 };
 type ForwardingJson = { readonly ifname: string; readonly mac: string; readonly dst?: string };
 
-/** `forwarding` is the answer to `bridge -json fdb show`, or empty. */
+/** `fdbOutput` is the answer to `bridge -json fdb show`, or empty. */
 export function readPresent(answers: string, forwarding: string): Present {
   const [routes = [], neighbours = [], addresses = []] = answers
     .split('\n')

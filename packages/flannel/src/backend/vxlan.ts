@@ -12,7 +12,7 @@ import type { Device } from './wiring.js';
 const overhead = 50;
 
 /**
- * `present` are the devices that the kernel has. Throws FlannelError E_NETWORK_CONFIG for options of the network that
+ * `existingDevices` are the devices that the kernel has. Throws FlannelError E_NETWORK_CONFIG for options of the network that
  * are none.
  */
 export function vxlan(

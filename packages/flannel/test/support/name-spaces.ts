@@ -65,7 +65,7 @@ export class NameSpace implements AsyncDisposable {
     await this.run('sh', '-c', 'printf %s "$1" | ip -batch -', 'sh', lines.join('\n'));
   }
 
-  /** A cable to another one: `name` is its end there. */
+  /** A cable to another one: `peerName` is its end there. */
   async connect(own: string, other: NameSpace, name: string): Promise<void> {
     await this.ip(`link add ${own} type veth peer name ${name} netns ${other.pid}`);
   }

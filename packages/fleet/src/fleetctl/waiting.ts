@@ -9,7 +9,7 @@ export type Seen = { readonly unit: UnitView | undefined; readonly states: reado
 export type Verdict =
   | { readonly kind: 'done' }
   | { readonly kind: 'failed'; readonly why: string }
-  /** `why` goes on after "Unit x ". */
+  /** `reason` goes on after "Unit x ". */
   | { readonly kind: 'waiting'; readonly why: string };
 
 export type Judge = (name: string, seen: Seen) => Promise<Verdict> | Verdict;

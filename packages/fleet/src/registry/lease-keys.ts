@@ -22,7 +22,7 @@ export class LeaseKeys {
   }
 
   /**
-   * Takes the lease if it is as `before` says, or free without it, and gives its new index. Undefined when
+   * Takes the lease if it is as `previousIndex` says, or free without it, and gives its new index. Undefined when
    * another engine was faster.
    */
   async take(
@@ -38,7 +38,7 @@ export class LeaseKeys {
     await this.#keys.remove(leaseParts, { prevIndex: index });
   }
 
-  /** Raises the version that engines need to `own` if it is lower, and gives the one that holds. */
+  /** Raises the version that engines need to `localVersion` if it is lower, and gives the one that holds. */
   async agreeOnVersion(own: number): Promise<number> {
     const { node } = await this.#keys.read(versionParts);
     const text = node?.value;

@@ -42,7 +42,7 @@ export class HpackDecoder {
     this.#listBytesMax = options.listBytesMax;
   }
 
-  /** The fields of a whole block, which lies in `bytes` from `begin` to `end`. */
+  /** The fields of a whole block, which lies in `bytes` from `start` to `end`. */
   decode(bytes: Buffer, begin: number, end: number): readonly HeaderField[] {
     this.#block = bytes;
     this.#at = begin;

@@ -30,7 +30,7 @@ const steps = buildSteps();
 /** The decoded text; header lists are limited far below this times the number of their fields. */
 let room = Buffer.allocUnsafe(4_096);
 
-/** The text that `bytes` code from `begin` to `end`, one character a byte; undefined where that is no code. */
+/** The text that `bytes` code from `start` to `end`, one character a byte; undefined where that is no code. */
 export function decodeHuffman(bytes: Uint8Array, begin: number, end: number): string | undefined {
   // The shortest code has five bits.
   const most = Math.ceil(((end - begin) * 8) / 5);

@@ -1,4 +1,4 @@
-// The bundle of a program with the code that V8 compiled when it was made: both by tools/bundle.js.
+// Loads a program from its bundle and the bundle's V8 code cache. tools/bundle.js generates both.
 import { readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
@@ -18,12 +18,12 @@ type Program = (
   metaOfBundled: (module: string) => Meta,
 ) => void;
 
-/** Its checksum, filled up so that V8 need not copy what follows. */
+/** The code cache's header holds a checksum, padded so that V8 does not have to copy the data after it. */
 const compiledHeadBytes = 8;
 
 /**
- * Starts the program from its bundle. False where there is none, or an old one, and where stack traces are
- * to tell the lines of sources, which only the compiled files themselves know.
+ * Runs the program from its bundle. Returns false if the bundle is missing or stale, or if source
+ * maps are enabled, because only the unbundled files map back to source lines.
  */
 export function runBundle(folder: URL): boolean {
   const bundled = process.sourceMapsEnabled ? undefined : readBundle(folder);
@@ -31,7 +31,7 @@ export function runBundle(folder: URL): boolean {
   return bundled !== undefined;
 }
 
-/** Undefined where there is no bundle, or one that is older than what it was made of. */
+/** Returns undefined if the bundle is missing or older than one of its inputs. */
 export function readBundle(folder: URL): Bundled | undefined {
   const file = new URL('main.cjs', folder);
   let source: Buffer;
@@ -43,7 +43,7 @@ export function readBundle(folder: URL): Bundled | undefined {
   } catch {
     return undefined;
   }
-  // Its bytes are ASCII.
+  // Bundles contain only ASCII.
   const script = new Script(source.toString('latin1'), {
     filename: fileURLToPath(file),
     cachedData: readCompiled(new URL('main.compiled', folder), source),
@@ -51,31 +51,34 @@ export function readBundle(folder: URL): Bundled | undefined {
   const program = script.runInThisContext() as Program;
   return { source, script, run: () => program(createRequire(file), importModule, metaOf) };
 
-  /** For modules that ask where they lie: what `import.meta` was to them before they were bundled. */
+  /** Returns the `import.meta` that a module had before bundling, for modules that use their own location. */
   function metaOf(module: string): Meta {
     const url = new URL(module, folder);
     return { url: url.href, dirname: fileURLToPath(new URL('.', url)) };
   }
 }
 
-/** The text of a bundle that was made of modules: hence strict. */
+/** Wraps bundled code in a function. The function is in strict mode because the code came from ES modules. */
 export function asFunction(code: string): string {
   return `(function (require, importBundled, metaOfBundled) {'use strict';${code}\n})`;
 }
 
-/** Code that V8 kept has lost who answers its import(). */
+/** Runs `import()` for the bundle, because code restored from V8's cache has lost its dynamic import callback. */
 function importModule(url: string): Promise<unknown> {
   return import(url);
 }
 
-/** The file for code that V8 made of `source`. */
+/** Returns the contents of the cache file for the `code` that V8 compiled from `source`. */
 export function encodeCompiled(source: Buffer, code: Buffer): Buffer {
   const head = Buffer.alloc(compiledHeadBytes);
   head.writeUInt32BE(sumOf(source, code));
   return Buffer.concat([head, code]);
 }
 
-/** Undefined unless this very Node made it, whole: V8 believes what it is given, and dies of it. */
+/**
+ * Returns undefined unless the cache is complete and was written by this exact Node binary. V8
+ * trusts cached data and crashes if it is invalid.
+ */
 function readCompiled(file: URL, source: Buffer): Buffer | undefined {
   try {
     const bytes = readFileSync(file);
@@ -87,8 +90,8 @@ function readCompiled(file: URL, source: Buffer): Buffer | undefined {
 }
 
 /**
- * Sums some bytes in each block: a crash leaves whole blocks out, and a checksum of all bytes would load zlib
- * with all streams.
+ * Hashes a few bytes of every disk block. Sampling is enough because a crash loses whole blocks,
+ * and a full checksum would load zlib and Node's stream modules.
  */
 function sumOf(source: Buffer, code: Buffer): number {
   const factor = 0x01000193;
@@ -96,14 +99,18 @@ function sumOf(source: Buffer, code: Buffer): number {
   for (const character of Buffer.from(thisNode())) sum = Math.imul(sum ^ character, factor);
   for (const { buffer, byteOffset, length } of [source, code]) {
     sum = Math.imul(sum ^ length, factor);
-    // Each start does this: words at a time, and without calls, it takes a third of the time.
+    // This runs at every startup. Reading 32-bit words without function calls takes a third of the
+    // time.
     const words = new Int32Array(buffer, byteOffset, length >> 2);
     for (let at = 0; at < words.length; at += 63) sum = Math.imul(sum ^ (words[at] ?? 0), factor);
   }
   return sum >>> 0;
 }
 
-/** Of a release that is nearly its own V8 takes code, too, which then ends it by SIGSEGV. */
+/**
+ * Identifies the Node binary. V8 also accepts a code cache from a closely related release, and then
+ * dies with SIGSEGV.
+ */
 function thisNode(): string {
   const { size, mtimeMs } = statSync(process.execPath);
   return `${process.version} ${process.arch} ${size} ${Math.floor(mtimeMs / 1000)}`;

@@ -1,43 +1,49 @@
-// The programs of Corral that run on nodes or beside them. Bundles, images, installations and `corral dev`
-// take theirs from here: a new one is a package, and an entry of this table.
+// The table of Corral's programs that run on or next to nodes. Bundles, images, installations and
+// `corral dev` all read this table, so a new program needs only a package and an entry here.
 
 /**
- * The way to make a node run new code: its unit is started again; it boots again, since the program runs
- * at boot; or nothing, since the program is started anew each time. `cluster` is on no node.
+ * How to make a node run new code: restart the program's `unit`, `boot` again because the program
+ * runs at boot, or do `nothing` because each use starts the program afresh. `cluster` is for a
+ * program that runs on no node.
  */
 export type Renewal =
-  /** `kill` leaves alone what the program manages, where a stop would end that. */
+  /**
+   * `end` says how to terminate the unit. `kill` leaves running whatever the program manages, which
+   * `stop` would shut down.
+   */
   | { readonly by: 'unit'; readonly unit: string; readonly end: 'stop' | 'kill' }
   | { readonly by: 'boot' }
   | { readonly by: 'nothing' }
   | { readonly by: 'cluster' };
 
 export type OwnProgram = {
-  /** As it is called, also on a node. */
+  /** The command name, which is the same on nodes. */
   readonly name: string;
-  /** Its folder in packages/. */
+  /** The program's directory under packages/. */
   readonly package: string;
-  /** Its module there, below src/ and dist/, without an ending. */
+  /** The entry module, relative to the package's src/ and dist/, without an extension. */
   readonly main: string;
   /**
-   * Process nodes have some under names that commands of the machine have as well. Some are for the image of a
-   * component alone: elsewhere `corral` or `etcd2` has the same. An installation has some that nodes lack, where the name
-   * means a program of the machine.
+   * Where the program is installed.
+   * - `process nodes`: only there, because the host has a command with the same name.
+   * - `component image`: only there, because elsewhere `corral` or `etcd2` provides the same
+   *   feature.
+   * - `installation`: not on nodes, where the name refers to a program of the host.
    */
   readonly place: 'everywhere' | 'installation' | 'process nodes' | 'component image';
-  /** V8's work on it is kept, since others wait for its start. */
+  /** Whether to ship a V8 code cache for the program, because others wait for it to start. */
   readonly isCompiled?: boolean;
-  /** The image of a component that has it, too: a target of docker/Dockerfile. */
+  /** The component image that also contains the program, as a target of docker/Dockerfile. */
   readonly image?: string;
-  /** Where `image` has other programs too: a second image, which has this one alone. */
+  /** A second image that contains only this program, if `image` also contains others. */
   readonly aloneIn?: string;
-  /** How `corral dev` treats it; absent where that cannot put it into a cluster. */
+  /** How `corral dev` deploys the program. Absent if `corral dev` cannot deploy it to a cluster. */
   readonly dev?: {
     readonly name: string;
     readonly renewal: Renewal;
-    /** Others load the package instead of starting the program. */
+    /** Whether other code loads the package as a library instead of starting the program. */
     readonly isLibrary?: boolean;
-    /** More words for it, beside those for the program: parts that run nowhere else. */
+    /** Additional names for the component, such as those of parts that run only inside this program. */
     readonly aliases?: readonly string[];
   };
 };
@@ -179,25 +185,25 @@ export const ownPrograms = [
   },
 ] as const satisfies readonly OwnProgram[];
 
-/** Names of those with one of these places, in the order of the table. */
+/** Returns the names of the programs that are installed in one of `locations`, in table order. */
 export function programsAt(...places: readonly OwnProgram['place'][]): readonly string[] {
   return ownPrograms.flatMap(({ name, place }) => (places.includes(place) ? [name] : []));
 }
 
 type Named<Key extends string> = Extract<(typeof ownPrograms)[number], Record<Key, string>>[Key];
 
-/** Images of single components, in the order of the table. */
+/** The names of the component images, in table order. */
 export const componentImages: readonly (Named<'image'> | Named<'aloneIn'>)[] = [
   ...new Set(ownPrograms.flatMap((own) => ('image' in own ? [own.image] : []))),
   ...ownPrograms.flatMap((own) => ('aloneIn' in own ? [own.aloneIn] : [])),
 ];
 
-/** The parts that a component has in it, as a user may call it: "kv-raft (proxy, raft, store)". */
+/** Each component's name with the aliases that a user may type for it, such as "kv-raft (proxy, raft, store)". */
 export const componentWords = ownPrograms.flatMap((own: OwnProgram) => {
   if (own.dev === undefined) return [];
   const { name, aliases = [] } = own.dev;
   return [aliases.length === 0 ? name : `${name} (${aliases.join(', ')})`];
 });
 
-/** Components as `corral dev` knows them. */
+/** The component names that `corral dev` accepts. */
 export const componentNames = ownPrograms.flatMap((own) => ('dev' in own ? [own.dev.name] : []));

@@ -1,5 +1,5 @@
-// Errors that a user of the harness can meet: a stable id, one cause, at most three remedies, and
-// the exit code that belongs to the id.
+// Errors that users of the harness can see. Each has a stable code, one cause, at most three
+// remedies, and an exit code that follows from the error code.
 import { CodedError } from './errors.js';
 import type { CodedErrorOptions } from './errors.js';
 import type { Remedy } from './remedies.js';
@@ -41,8 +41,8 @@ export type ClusterErrorCode = keyof typeof exitCodes;
 
 export class ClusterError extends CodedError<ClusterErrorCode> {
   /**
-   * What to do, most likely first. One that begins with a command is a whole line for a shell: what is to be
-   * said of it is a comment behind it.
+   * Suggested fixes, most likely first. A remedy that starts with a command is a complete shell
+   * line, with any explanation in a trailing shell comment.
    */
   readonly remedies: readonly Remedy[];
 
@@ -59,7 +59,7 @@ export class ClusterError extends CodedError<ClusterErrorCode> {
     return exitCodes[this.code];
   }
 
-  /** The same, where other things help against it. */
+  /** Returns a copy of this error with different remedies. */
   withRemedies(remedies: readonly Remedy[]): ClusterError {
     const { code, message, cause, details } = this;
     return new ClusterError(code, message, { cause, details, remedies });

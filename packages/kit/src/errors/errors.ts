@@ -1,11 +1,11 @@
-// CodedError is the base of every error class in the repository (pure packages keep a twin of the
-// same shape). A code is stable and machine-readable; the message says what was attempted, on
-// what, why it failed and what to do.
+// `CodedError` is the base class of every error in the repository (pure packages have their own
+// copy with the same shape). The code is stable and machine-readable. The message says what was
+// attempted, on what, why it failed and what to do.
 
-/** What every coded error carries besides its message. */
+/** The data that a coded error carries in addition to its message. */
 export type CodedErrorOptions = {
   readonly cause?: unknown;
-  /** Facts for programs (paths, ids, limits); never secrets. */
+  /** Machine-readable context, such as paths, IDs and limits. Must never contain secrets. */
   readonly details?: Readonly<Record<string, unknown>>;
 };
 
@@ -30,8 +30,9 @@ export function systemErrorCode(error: unknown): string | undefined {
 }
 
 /**
- * The message of anything that was thrown. A dial that failed on every address of a name is an
- * AggregateError without a message; then those of its parts are given.
+ * Returns the message of any thrown value. When a dial fails on every address of a host name, Node
+ * throws an AggregateError without a message, so the messages of its inner errors are returned
+ * instead.
  */
 export function errorMessage(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
@@ -40,7 +41,10 @@ export function errorMessage(error: unknown): string {
   return error.name;
 }
 
-/** What parseArgs of node:util complains of, without its advice for words that begin with a dash. */
+/**
+ * Returns the message of an error from Node's `parseArgs`, without the advice about arguments that
+ * start with a dash.
+ */
 export function argumentsMessage(error: unknown): string {
   return errorMessage(error).replace(/\. To specify a positional argument[^]*$/, '');
 }

@@ -1,9 +1,10 @@
-// The table of all commands that errors, hints and results recommend. A remedy is a plain string that fits one of
-// them: the compiler refuses any other line, and the tests try each, or say why they do not.
+// The table of all commands that errors, hints and results recommend. A remedy is a plain string
+// that matches one of them. The compiler rejects any other string, and the tests either run each
+// command or explain why they do not.
 
 /**
- * A star stands for what is filled in, a % for the option that names a cluster (nameFlag). What is said of a command
- * is a comment behind it.
+ * Command templates. `*` stands for any text, and `%` for the option that names a cluster
+ * (`NameFlag`). An explanation of a command goes in a trailing shell comment.
  */
 export type Advice =
   // clusters
@@ -52,17 +53,17 @@ export type Advice =
   | "sed -i 's/\\r$//' *"
   | 'ss -ltn*';
 
-/** Empty for the default cluster. */
+/** The option that selects a cluster. Empty for the default cluster. */
 export type NameFlag = '' | ` -n ${string}`;
 
-/** With any text in place of each star; behind a blank the last one may be left out. */
+/** Expands a template, allowing any text in place of each `*`. A final `*` after a space may be omitted. */
 type Filled<Line extends string> = Line extends `${infer Start}%${infer Rest}`
   ? `${Filled<Start>}${NameFlag}${Filled<Rest>}`
   : Line extends `${infer Start}*${infer Rest}`
     ? `${Start}${string}${Filled<Rest>}` | (Line extends `${infer Short} *` ? Filled<Short> : never)
     : Line;
 
-/** Words, where no command does it. */
+/** A remedy in prose, for problems that no command fixes. */
 type Words =
   | `${'add' | 'ask' | 'check' | 'choose' | 'compare' | 'correct' | 'free' | 'give' | 'heal'} ${string}`
   | `${'install' | 'keep' | 'leave' | 'make' | 'name' | 'put' | 'read' | 'report' | 'run'} ${string}`
@@ -76,15 +77,15 @@ type Words =
 
 export type Remedy = Filled<Advice> | `${Filled<Advice>}  # ${string}` | Words;
 
-/** A sentence that ends with a remedy: `to begin anew: corral up`. */
+/** A sentence that ends with a remedy, such as `to start over: corral up`. */
 export type Hint = `${string}${':' | ';'} ${Filled<Advice>}${'' | '\n'}`;
 
-/** For a command that somebody typed, as it was probably meant. */
+/** Casts text to a `Remedy` without checking it, for the corrected form of a command that the user typed. */
 export function asGiven(text: string): Remedy {
   return text as Remedy;
 }
 
-/** One line for all. */
+/** Joins several remedies into one shell line. */
 export function joined(remedies: readonly Remedy[], between: ' && ' | '; ' = ' && '): Remedy {
   return asGiven(remedies.join(between));
 }

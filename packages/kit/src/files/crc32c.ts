@@ -1,6 +1,7 @@
-// CRC-32 with Castagnoli's polynomial, as etcd's files have it; zlib knows the other one only.
+// CRC-32 with the Castagnoli polynomial, which etcd's files use. zlib implements only the IEEE
+// polynomial.
 
-/** Made for the first checksum: most programs need none. */
+/** Built on first use, because most programs never compute a checksum. */
 let table: Int32Array | undefined;
 
 function makeTable(): Int32Array {
@@ -11,7 +12,7 @@ function makeTable(): Int32Array {
   });
 }
 
-/** The checksum of what `crc` covers followed by `bytes`; 0 stands for nothing so far. */
+/** Extends the checksum `crc` with `bytes`. Pass 0 to start a new checksum. */
 export function extendCrc32c(crc: number, bytes: Uint8Array): number {
   const known = (table ??= makeTable());
   let rest = ~crc;

@@ -1,11 +1,11 @@
-// Reads input that a user names, up to a limit. The size that the file system reports is only a shortcut: pipes,
-// devices and files of /proc have none, and a file may grow.
+// Reads user-supplied input up to a size limit. The size that the file system reports is only a
+// shortcut, because pipes, devices and /proc files have none, and a file may grow.
 import { closeSync, createReadStream, openSync, readSync, statSync } from 'node:fs';
 import { CodedError } from '../errors/errors.js';
 
 const chunkBytes = 64 * 1024;
 
-/** The message states the limit, and leaves it to the caller to name the input. */
+/** Input exceeded its size limit. The message states the limit, and the caller is expected to name the input. */
 export class TooLargeError extends CodedError<'E_TOO_LARGE'> {
   readonly bytesMax: number;
 
@@ -15,21 +15,21 @@ export class TooLargeError extends CodedError<'E_TOO_LARGE'> {
   }
 }
 
-/** In the largest binary unit that gives a whole number, such as "1 MiB". */
+/** Formats a size in the largest binary unit that gives a whole number, such as "1 MiB". */
 export function describeLimit(bytes: number): string {
   const units = ['bytes', 'KiB', 'MiB', 'GiB'];
   const power = units.findLastIndex((_, index) => bytes % 1024 ** index === 0);
   return `${bytes / 1024 ** power} ${units[power]}`;
 }
 
-/** Reads at most the limit and one byte. Throws TooLargeError, or the system's error. */
+/** Reads a file, consuming at most `bytesMax` + 1 bytes. Throws `TooLargeError` or a system error. */
 export async function readLimited(path: string, bytesMax: number): Promise<Buffer> {
   refuseLargeFile(path, bytesMax);
   // `end` is inclusive.
   return collectLimited(createReadStream(path, { end: bytesMax }), bytesMax);
 }
 
-/** As `readLimited`. A file descriptor stays open. */
+/** The synchronous version of `readLimited`. If `file` is a file descriptor, it is left open. */
 export function readLimitedSync(file: string | number, bytesMax: number): Buffer {
   if (typeof file === 'string') refuseLargeFile(file, bytesMax);
   const descriptor = typeof file === 'number' ? file : openSync(file, 'r');
@@ -55,7 +55,10 @@ function refuseLargeFile(path: string, bytesMax: number): void {
   if (stats?.isFile() === true && stats.size > bytesMax) throw new TooLargeError(bytesMax);
 }
 
-/** For stdin, an HTTP body or a decompressor. Past the limit it destroys the stream and throws TooLargeError. */
+/**
+ * Buffers a stream such as stdin, an HTTP body or a decompressor. If the limit is exceeded,
+ * destroys the stream and throws `TooLargeError`.
+ */
 export async function collectLimited(
   stream: AsyncIterable<Uint8Array | string>,
   bytesMax: number,

@@ -1,8 +1,8 @@
-// Files that other programs read at any time.
+// Atomic replacement of files that other programs may read at any time.
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
-/** Readers find the old text or the new one, and nothing between. Makes the folder. */
+/** Writes a file atomically, so that readers see either the old text or the new. Creates the parent directory. */
 export function replaceFile(path: string, text: string): void {
   const beside = join(dirname(path), `.${basename(path)}.${process.pid}`);
   mkdirSync(dirname(path), { recursive: true });

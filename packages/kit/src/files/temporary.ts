@@ -1,5 +1,5 @@
-// Folders for work under way, below the system's temporary one. Their names tell who made them, so that
-// `gc` finds what a killed command left.
+// Working directories under the system's temporary directory. Each name contains the creator's PID,
+// so that `gc` can find what a killed command left behind.
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,12 +9,12 @@ import { isAlive } from '../machine/programs.js';
 
 const namePattern = /^corral-work\.(\d+)\./;
 
-/** A new folder of this process, which removes it when the work is done. */
+/** Creates a temporary directory. The caller removes it when the work is done. */
 export function makeTemporary(): string {
   return mkdtempSync(join(tmpdir(), `corral-work.${process.pid}.`));
 }
 
-/** Those of this user whose makers are gone. */
+/** Lists the current user's temporary directories whose creating process has exited. */
 export function listAbandoned(
   environment: Readonly<Record<string, string | undefined>>,
 ): readonly string[] {
@@ -32,7 +32,10 @@ function isOwn(path: string): boolean {
   return uid !== undefined && uid === process.getuid?.();
 }
 
-/** What a tool that was killed left mounted is unmounted first: nothing beyond it is removed. */
+/**
+ * Removes a temporary directory. Anything that a killed tool left mounted in it is unmounted first,
+ * so that files behind a mount point are never deleted.
+ */
 export async function removeTemporary(folder: string): Promise<void> {
   for (const mount of mountsBelow(folder)) {
     await once(spawn('umount', [mount], { stdio: 'ignore' }), 'close').catch(() => undefined);
@@ -41,9 +44,9 @@ export async function removeTemporary(folder: string): Promise<void> {
   rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
 }
 
-/** The deepest first. */
+/** Lists the mount points under `dir`, deepest first. */
 function mountsBelow(folder: string): readonly string[] {
-  // Only tools of Linux mount anything there.
+  // Only Linux tools mount anything in these directories.
   const table = '/proc/self/mounts';
   const mounts = existsSync(table) ? readFileSync(table, 'utf8').split('\n') : [];
   const places = mounts.map((line) => line.split(' ')[1] ?? '');

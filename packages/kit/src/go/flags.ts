@@ -1,8 +1,8 @@
-// Go's command-line dialect, which etcd2 and coreos-cloudinit speak: one or two dashes, "-f v" or
-// "-f=v", booleans as "-f" or "-f=false" (a separate word is never a boolean's value), "--" ends
-// the flags, and the first word that is no flag ends them too. (Go package "flag".)
+// Parses command lines like Go's "flag" package, as etcd2 and coreos-cloudinit do. A flag has one
+// or two dashes, and is written "-f v" or "-f=v". A boolean is written "-f" or "-f=false", and
+// never takes a separate argument. Flags end at "--" or at the first argument that is not a flag.
 
-/** A parsed command line: flag values in order of appearance, and the words after the flags. */
+/** A parsed command line: the flag values in order of appearance, and the arguments after the flags. */
 export type GoFlags = {
   readonly values: ReadonlyMap<string, string>;
   readonly rest: readonly string[];
@@ -29,9 +29,9 @@ export function goFlagsMessage(problem: GoFlagsProblem): string {
 }
 
 /**
- * Parses `words` by the names in `flags` (true = boolean, taking no separate value).
- * The last value of a repeated flag wins, as in Go; those of a flag that `repeats` are joined by commas.
- * `help` and `h` that are not declared give the problem "help".
+ * Parses `args` against the declared `flags`. A `boolean` flag takes no separate value. As in Go,
+ * the last value of a repeated flag wins, unless the flag has `repeats`, in which case its values
+ * are joined with commas. If `help` and `h` are not declared, they produce the problem "help".
  */
 export function parseGoFlags(
   words: readonly string[],
@@ -68,7 +68,7 @@ export function parseGoFlags(
   return { ok: true, flags: { values, rest: words.slice(position) } };
 }
 
-/** Go's strconv.ParseBool; undefined when the text is no boolean. */
+/** Go's strconv.ParseBool. Returns undefined if the text is not a boolean. */
 export function parseGoBoolean(text: string): boolean | undefined {
   if (['1', 't', 'T', 'TRUE', 'true', 'True'].includes(text)) return true;
   if (['0', 'f', 'F', 'FALSE', 'false', 'False'].includes(text)) return false;

@@ -1,5 +1,5 @@
-// Numbers and durations as Go's flags take them, and JSON as Go writes it.
-// (Go packages "strconv", "time" and "encoding/json")
+// Parses numbers and durations as Go's flags do, and formats JSON as Go does (Go packages
+// "strconv", "time" and "encoding/json").
 
 /** ParseUint with base 0: decimal, 0x hexadecimal or 0 octal, up to 2^53 - 1. */
 export function parseGoUnsigned(text: string): number | undefined {
@@ -9,7 +9,7 @@ export function parseGoUnsigned(text: string): number | undefined {
   return Number.isSafeInteger(value) ? value : undefined;
 }
 
-/** The same with a sign. */
+/** Like `parseGoUnsigned`, but accepts a sign. */
 export function parseGoInteger(text: string): number | undefined {
   const value = parseGoUnsigned(text.replace(/^[+-]/, ''));
   return value === undefined || !text.startsWith('-') ? value : -value;
@@ -18,7 +18,7 @@ export function parseGoInteger(text: string): number | undefined {
 const unitsMs: Readonly<Record<string, number>> = {
   ns: 1e-6,
   us: 1e-3,
-  // Both signs for micro, which look the same.
+  // The micro sign and the Greek letter mu, which look the same.
   '\u00b5s': 1e-3,
   '\u03bcs': 1e-3,
   ms: 1,
@@ -28,7 +28,7 @@ const unitsMs: Readonly<Record<string, number>> = {
 };
 const part = /(\d+\.?\d*|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g;
 
-/** ParseDuration: milliseconds. */
+/** Go's time.ParseDuration. Returns milliseconds. */
 export function parseGoDuration(text: string): number | undefined {
   const amount = text.replace(/^[+-]/, '');
   if (amount === '0') return 0;
@@ -40,7 +40,7 @@ export function parseGoDuration(text: string): number | undefined {
   return text.startsWith('-') ? -sum : sum;
 }
 
-/** Go's form of a duration: 919.052304ms, 1m50.75s, 2h0m3s. */
+/** Formats a duration as Go does: 919.052304ms, 1m50.75s, 2h0m3s. */
 export function goDuration(milliseconds: number): string {
   if (milliseconds <= 0) return '0s';
   if (milliseconds < 1000) return `${milliseconds}ms`;
@@ -62,7 +62,7 @@ const goEscapes: Readonly<Record<string, string>> = {
   '\u2029': '\\u2029',
 };
 
-/** For values that Go programs compare byte for byte. */
+/** Serializes JSON with Go's escaping, for values that Go programs compare byte for byte. */
 export function goJson(value: unknown): string {
   return JSON.stringify(value).replace(/\\.|[<>&\u2028\u2029]/g, (part) => goEscapes[part] ?? part);
 }

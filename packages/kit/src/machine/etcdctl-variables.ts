@@ -1,17 +1,19 @@
-// Variables that Corral sets for etcdctl. etcdctl refuses a flag beside its variable, since a person has then said two
-// things. Of a variable that Corral has set nobody need know, so each comes with a mark that has the same value.
+// Marks the environment variables that Corral sets for etcdctl. etcdctl rejects a flag whose
+// variable is also set, because the user has then specified the option twice. Users need not know
+// about variables that Corral set, so each of those comes with a marker variable that has the same
+// value.
 
 type Variables = Readonly<Record<string, string>>;
 
 const mark = 'CORRAL_';
 
-/** The variables with their marks. */
+/** Returns the variables together with their marker variables. */
 export function withMarks(variables: Variables): Record<string, string> {
   const marks = Object.entries(variables).map(([name, value]) => [mark + name, value] as const);
   return { ...variables, ...Object.fromEntries(marks) };
 }
 
-/** Whether the variable has the value that Corral gave it. */
+/** Whether the variable still has the value that Corral gave it. */
 export function isMarked(
   name: string,
   environment: Readonly<Record<string, string | undefined>>,

@@ -1,30 +1,30 @@
-// Readiness and ownership for our own servers. The owner (a supervisor) hands the child a pipe as
-// fd 3: the child writes READY=1 to it when it serves, and ends when the pipe closes, so that
-// nothing outlives its owner. CORRAL_HELD_PIPE=3 says that the pipe is there. Under systemd
-// (NOTIFY_SOCKET set) readiness goes through systemd-notify(1) instead.
+// Readiness and ownership for Corral's servers. The owner (a supervisor) passes the child a pipe as
+// fd 3, and sets CORRAL_HELD_PIPE=3 to announce it. The child writes READY=1 to the pipe once it is
+// serving, and exits when the pipe closes, so that no process outlives its owner. Under systemd
+// (NOTIFY_SOCKET is set), readiness is reported through systemd-notify(1) instead.
 import { execFile } from 'node:child_process';
 import { Socket } from 'node:net';
 import { CodedError, errorMessage } from '../errors/errors.js';
 
 export const heldPipeVariable = 'CORRAL_HELD_PIPE';
 
-/** How a server tells its owner that it serves, and learns that the owner is gone. */
+/** Lets a server report its readiness and status to its owner. */
 export interface Readiness {
-  /** Reports READY=1 (sd_notify(3)); at most once. A status ends, unless it is still so. */
+  /** Reports READY=1 (sd_notify(3)), at most once. Also clears the status text, unless `keepsStatus` is set. */
   ready(options?: { readonly keepsStatus?: boolean }): void;
-  /** Tells its present work to those who look at its unit (sd_notify(3), STATUS=). */
+  /** Sets the status text that systemd shows for the unit (sd_notify(3), STATUS=). */
   status(text: string): void;
-  /** Lets go of the pipe so that the process can end by itself. */
+  /** Closes the pipe so that it no longer keeps the process alive. */
   close(): void;
 }
 
-/** The environment promises a pipe that is not there. */
+/** The environment names a pipe that does not exist. */
 export class HeldPipeError extends CodedError<'E_HELD_PIPE'> {}
 
 /**
- * Joins the owner's pipe if the environment names one.
- * `onOwnerGone` is called once when the owner's end closes.
- * Throws HeldPipeError when the descriptor is no pipe: such a process would outlive its owner.
+ * Opens the owner's pipe if the environment names one. `onOwnerGone` is called once, when the owner
+ * closes its end. Throws `HeldPipeError` if the descriptor is not a pipe, because the process would
+ * then outlive its owner.
  */
 export function joinOwner(
   environment: Readonly<Record<string, string | undefined>>,

@@ -1,15 +1,16 @@
-// This machine, and the user of this process. The machine may have no entry for them, as in a container that was
-// started with an id alone: `userInfo` of Node throws then, and without HOME `homedir` does, too.
+// Identifies this machine and the current user. The user may have no passwd entry, for example in a
+// container that was started with only a numeric ID. Node's `userInfo` then throws, and so does
+// `homedir` if HOME is unset.
 import { readFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** 0 where the system has no such ids. */
+/** Returns 0 on systems without user IDs. */
 export function ownUserId(): number {
   return process.getuid?.() ?? 0;
 }
 
-/** Their home; without one a place of their own among temporary files. */
+/** Returns the user's home directory, or a per-user temporary directory if the user has none. */
 export function ownHome(): string {
   try {
     return homedir();
@@ -18,7 +19,7 @@ export function ownHome(): string {
   }
 }
 
-/** Undefined where the machine has none. (machine-id(5)) */
+/** Returns undefined if the machine has no ID (machine-id(5)). */
 export function ownMachineId(): string | undefined {
   try {
     return readFileSync('/etc/machine-id', 'utf8').trim();
@@ -28,8 +29,8 @@ export function ownMachineId(): string | undefined {
 }
 
 /**
- * The interface by which this machine reaches others; undefined without a default route. Columns are Iface,
- * Destination, Gateway and others. (proc_pid_net(5))
+ * Returns the network interface of the default route, or undefined if there is no such route. The
+ * first columns of `routes` are Iface, Destination and Gateway (proc_pid_net(5)).
  */
 export function defaultInterface(routes: string = routeTable()): string | undefined {
   const rows = routes.split('\n').map((line) => line.split(/\s+/));

@@ -1,14 +1,13 @@
-// Figures of a process as Prometheus reads them. Whoever has a fact counts it in an object that was
-// handed in; whoever answers /metrics renders all of them.
-// (Prometheus documentation, exposition formats, text version 0.0.4)
+// Metrics in the Prometheus text exposition format, version 0.0.4. Components record values in
+// metric objects that are passed to them, and the /metrics handler renders all of those objects.
 import { readFileSync } from 'node:fs';
 import { readFile, readdir } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
 
-/** `name="value"` pairs as they are written between the braces; '' for none. */
+/** The `name="value"` pairs that go between a sample's braces, or '' for no labels. */
 export type Labels = string;
 
-/** A count that only grows, under every name that dashboards know it by. */
+/** A monotonic counter. It is exported under every name that dashboards use for it. */
 export class Counter {
   readonly #names: readonly string[];
   readonly #counts = new Map<Labels, number>();
@@ -17,7 +16,7 @@ export class Counter {
     this.#names = names;
   }
 
-  /** For a count without labels: it is told from the beginning, as 0. */
+  /** Makes a counter without labels report 0 before its first increment. */
   fromZero(): this {
     this.add('', 0);
     return this;
@@ -27,7 +26,7 @@ export class Counter {
     this.#counts.set(labels, (this.#counts.get(labels) ?? 0) + by);
   }
 
-  /** With all labels. */
+  /** The total across all label sets. */
   get sum(): number {
     return [...this.#counts.values()].reduce((sum, count) => sum + count, 0);
   }
@@ -39,7 +38,7 @@ export class Counter {
 
 type Series = { readonly counts: number[]; sum: number; count: number };
 
-/** How long something took: a histogram in seconds. */
+/** A histogram of durations, exported in seconds. */
 export class Durations {
   readonly #names: readonly string[];
   readonly #bounds: readonly number[];
@@ -51,7 +50,7 @@ export class Durations {
     this.#names = names;
   }
 
-  /** For a histogram without labels: it is told from the beginning, with zeros. */
+  /** Makes a histogram without labels report zeros before its first observation. */
   fromZero(): this {
     this.#seriesOf('');
     return this;
@@ -100,12 +99,12 @@ export class Durations {
   }
 }
 
-/** `count` upper bounds from `first` seconds on, each twice the one before. */
+/** Returns `count` bucket bounds in seconds, starting at `first` and doubling each time. */
 export function doublingBounds(first: number, count: number): readonly number[] {
   return Array.from({ length: count }, (_, i) => first * 2 ** i);
 }
 
-/** One name with all its samples. */
+/** Renders one metric family: the TYPE line and all samples. */
 export function renderFamily(
   name: string,
   type: 'counter' | 'gauge',
@@ -118,8 +117,8 @@ export function renderFamily(
 }
 
 /**
- * What Prometheus' own libraries tell of a process (`process_*`). What the system does not tell is
- * left out (proc(5)).
+ * Collects the standard `process_*` metrics of Prometheus client libraries. Metrics that the system
+ * does not provide are omitted (proc(5)).
  */
 export async function processFigures(): Promise<ReadonlyMap<string, number>> {
   const { user, system } = process.cpuUsage();
@@ -129,13 +128,13 @@ export async function processFigures(): Promise<ReadonlyMap<string, number>> {
     ['process_start_time_seconds', performance.timeOrigin / 1000],
   ]);
   const open = await readdir('/proc/self/fd').catch(() => undefined);
-  // The listing itself had one open.
+  // Exclude the descriptor that `readdir` itself had open.
   if (open !== undefined) figures.set('process_open_fds', open.length - 1);
   const status = await readFile('/proc/self/status', 'utf8').catch(() => '');
   const virtual = /^VmSize:\s+(\d+) kB/m.exec(status)?.[1];
   if (virtual !== undefined) figures.set('process_virtual_memory_bytes', Number(virtual) * 1024);
   const memoryMax = /^Max address space\s+(\d+|unlimited)/m.exec(readLimits())?.[1];
-  // Without a limit, the system has the greatest number of 64 bits.
+  // The kernel represents "unlimited" as the largest 64-bit number.
   const unlimited = 2 ** 64;
   if (memoryMax !== undefined) {
     figures.set(
@@ -148,12 +147,12 @@ export async function processFigures(): Promise<ReadonlyMap<string, number>> {
   return figures;
 }
 
-/** How many descriptors this process may have open; Infinity where the system does not tell. */
+/** Returns this process's limit on open file descriptors, or Infinity if the system does not report it. */
 export function descriptorsMax(): number {
   return Number(/^Max open files\s+(\d+)/m.exec(readLimits())?.[1] ?? Infinity);
 }
 
-/** '' on other systems than Linux. */
+/** Returns '' on systems other than Linux. */
 function readLimits(): string {
   try {
     return readFileSync('/proc/self/limits', 'utf8');

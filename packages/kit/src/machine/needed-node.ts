@@ -1,10 +1,10 @@
-// The first question of each program, before Node reads the rest of it. An old Node has to read this file: it
-// imports nothing, and uses nothing new.
+// Checks the Node version. Every program does this first, before Node parses the rest of it. Old
+// Node versions must be able to load this file, so it imports nothing and uses no recent features.
 
-/** `engines` of each package.json says the same. */
+/** Must match `engines` in every package.json. */
 export const neededNode = '20.19';
 
-/** Undefined where this Node will do. */
+/** Returns an error message if `version` is too old, and undefined otherwise. */
 export function lackOfNode(version = process.versions.node): string | undefined {
   const numbers = [version, neededNode].map((one) => one.split('.').map(Number));
   const [[major = 0, minor = 0] = [], [majorMin = 0, minorMin = 0] = []] = numbers;
@@ -16,7 +16,7 @@ export function lackOfNode(version = process.versions.node): string | undefined 
   );
 }
 
-/** Ends this process where its Node is too old. */
+/** Exits the process if the Node version is too old. */
 export function requireNode(exitCode = 1): void {
   const lack = lackOfNode();
   if (lack === undefined) return;

@@ -1,10 +1,10 @@
-// Programs of this machine: where they are, how they end, and which run.
+// Finds programs on this machine, waits for them to exit, and checks whether a process is running.
 import type { ChildProcess } from 'node:child_process';
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { errorMessage, systemErrorCode } from '../errors/errors.js';
 
-/** Where system programs are; those of root are often not on a PATH. */
+/** The directories of system programs. The sbin directories are often missing from PATH. */
 export const systemFolders = [
   '/usr/local/sbin',
   '/usr/local/bin',
@@ -14,10 +14,13 @@ export const systemFolders = [
   '/bin',
 ];
 
-/** The name of the directory in which `corral run` and `corral try` put their `etcd` on PATH. It holds no real etcd. */
+/**
+ * The name of the directory in which `corral run` and `corral try` put their `etcd` shim on PATH.
+ * It contains no real etcd.
+ */
 export const etcdShimDirectory = 'corral-etcd-shim';
 
-/** The place of a program on PATH, else in the folders of system programs. */
+/** Returns the path of a program, searching PATH first and then `fallbackDirs`. */
 export function findTool(
   name: string,
   environment: Readonly<Record<string, string | undefined>> | undefined,
@@ -37,7 +40,7 @@ export function findTool(
   return undefined;
 }
 
-/** Resolves when the program ends, with 1 after a signal; rejects when it could not start. */
+/** Resolves with the child's exit code, or with 1 if a signal killed it. Rejects if the child could not start. */
 export function exitCodeOf(child: ChildProcess, name: string): Promise<number> {
   return new Promise((resolve, reject) => {
     child.once('error', (error) => {
@@ -47,19 +50,22 @@ export function exitCodeOf(child: ChildProcess, name: string): Promise<number> {
   });
 }
 
-/** A killed orphan stays as a zombie where nobody reaps: it holds nothing any more. */
+/**
+ * Whether a process is running. A killed orphan stays a zombie if nothing reaps it, and counts as
+ * dead because it holds no resources.
+ */
 export function isAlive(pid: number): boolean {
   try {
     if (!showsProcesses()) return process.kill(pid, 0);
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     return stat.slice(stat.lastIndexOf(')') + 2, stat.lastIndexOf(')') + 3) !== 'Z';
   } catch (error) {
-    // Somebody else's, and there.
+    // EPERM means that the process exists but belongs to another user.
     return systemErrorCode(error) === 'EPERM';
   }
 }
 
-/** Linux shows them; elsewhere only containers are nodes. */
+/** Whether /proc is available, as on Linux. On other systems, nodes can only be containers. */
 export function showsProcesses(): boolean {
   return existsSync('/proc/self');
 }

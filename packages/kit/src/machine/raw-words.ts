@@ -1,19 +1,20 @@
-// The words of a command line with all their bytes, as raw text: Node puts U+FFFD in place of those that are no UTF-8,
-// on the way in and on the way to another program.
+// Preserves the exact bytes of command-line arguments and environment variables as raw text. Node
+// replaces bytes that are not valid UTF-8 with U+FFFD, both when it reads arguments and when it
+// passes them to another program.
 import { readFileSync } from 'node:fs';
 import { hasRawBytes, rawText, rawTextBytes } from '../text/raw-text.js';
 
 const lost = '\ufffd';
-/** Linux refuses a single word of 128 KiB. */
+/** Linux rejects a single argument of 128 KiB or more. */
 const wordMax = 100_000;
 
 /**
- * The words behind the name of this program. Throws where bytes of them are lost for good: the system does not show
- * how the process was started.
+ * Returns this program's arguments as raw text. Throws if bytes may have been replaced and the
+ * system does not expose the original command line.
  */
 export function ownWords(words = process.argv.slice(2), show = shownBySystem): readonly string[] {
   if (!words.some((word) => word.includes(lost))) return words;
-  // Node's own words, and the file of the program, stand before them.
+  // The command line also starts with Node's own options and the script path, so take only its tail.
   const whole = show('cmdline')?.slice(-words.length);
   if (whole?.every((word, at) => rawTextBytes(word).toString() === words[at]) === true)
     return whole;
@@ -24,7 +25,10 @@ export function ownWords(words = process.argv.slice(2), show = shownBySystem): r
   );
 }
 
-/** The variables of this process, as it was started. Those whose bytes are lost for good have U+FFFD. */
+/**
+ * Returns this process's initial environment as raw text. Values whose bytes cannot be recovered
+ * keep their U+FFFD.
+ */
 export function ownVariables(
   variables = process.env,
   show = shownBySystem,
@@ -40,7 +44,7 @@ export function ownVariables(
 
 function shownBySystem(file: 'cmdline' | 'environ'): readonly string[] | undefined {
   try {
-    // Each ends with a zero.
+    // Each entry is NUL-terminated.
     return rawText(readFileSync(`/proc/self/${file}`))
       .split('\0')
       .slice(0, -1);
@@ -49,7 +53,10 @@ function shownBySystem(file: 'cmdline' | 'environ'): readonly string[] | undefin
   }
 }
 
-/** The program and its words for a command line of raw text: a shell writes the bytes that Node cannot pass on. */
+/**
+ * Converts a command line of raw text into one that Node can spawn. If it contains bytes that Node
+ * cannot pass on, a shell is used to produce them.
+ */
 export function startableWords(words: readonly string[]): readonly string[] {
   if (!words.some(hasRawBytes)) return words;
   const line = words.map(writtenByShell).join(' ');
@@ -58,7 +65,7 @@ export function startableWords(words: readonly string[]): readonly string[] {
 }
 
 function writtenByShell(word: string): string {
-  // A shell cuts off the ends of the last lines of what it takes from a command.
+  // Command substitution strips trailing newlines, so they are appended separately.
   const bytes = rawTextBytes(word).toString('latin1');
   const text = bytes.replace(/\n+$/, '');
   const escaped = text.replace(/[^\w ./:,=@+]/g, (byte) => {

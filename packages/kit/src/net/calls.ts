@@ -1,9 +1,11 @@
-// Calls between programs of one machine over a Unix socket. The caller sends one line of JSON, the name of the
-// call and its words; back come lines of JSON: events, then the result or an error. A caller that closes the
-// connection cancels its call. Programs of another version speak so, too: the forms of the lines stay.
+// RPC between programs on one machine, over a Unix socket. The caller sends one line of JSON with
+// the method and its parameters. The server responds with lines of JSON: any events, then the
+// result or an error. The caller cancels a call by closing the connection. Other versions of Corral
+// use this protocol too, so the line formats must not change.
 //
-// Any program can listen where the server is not. A caller with a secret therefore sends a challenge first, and says
-// the secret only to a server that has answered with a proof of knowing it.
+// Any program can listen on the socket while the server is down. A caller that holds a secret
+// therefore sends a challenge first, and reveals the secret only after the server has proven that
+// it knows it.
 import { createHmac, randomBytes } from 'node:crypto';
 import { closeSync, constants, openSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -12,9 +14,15 @@ import { basename, dirname } from 'node:path';
 import { CodedError, errorMessage, systemErrorCode } from '../errors/errors.js';
 import type { Remedy } from '../errors/remedies.js';
 
-/** A change of code comes as one line. The server closes the connection on a longer call. */
+/**
+ * Large enough for a code update, which arrives as one line. The server closes the connection if a
+ * call is longer.
+ */
 export const callMax = 4 * 1024 * 1024;
-/** No answer is nearly as long. A caller that leaves more unread has been stopped, and is let go. */
+/**
+ * Far larger than any response. A caller that leaves more than this unread must have been
+ * suspended, and is disconnected.
+ */
 const answerMax = 32 * 1024 * 1024;
 
 export type Call = {
@@ -26,7 +34,7 @@ export type Call = {
 type Failure = {
   readonly code: string;
   readonly message: string;
-  /** Those of another version are taken as they are. */
+  /** Remedies from another version of Corral are accepted unchecked. */
   readonly remedies: readonly Remedy[];
   readonly details: Readonly<Record<string, unknown>>;
 };
@@ -36,10 +44,10 @@ export type AnswerLine =
   | { readonly kind: 'result'; readonly result: unknown }
   | ({ readonly kind: 'error' } & Failure);
 
-/** How a call and its answer are written as JSON. */
+/** Converts calls and response lines to and from JSON. */
 export type CallForm = {
   writeCall(call: Call): unknown;
-  /** Undefined for what is no call. */
+  /** Returns undefined if `json` is not a call. */
   readCall(json: unknown): Call | undefined;
   writeLine(line: AnswerLine): unknown;
   readLine(json: unknown): AnswerLine;
@@ -57,35 +65,35 @@ const usualForm: CallForm = {
 };
 
 export type CallContext = {
-  /** Aborted when the caller is gone. */
+  /** Aborted when the caller disconnects. */
   readonly signal: AbortSignal;
-  /** False while the caller reads more slowly than it is told. */
+  /** Sends an event. Returns false if the caller is reading more slowly than events are sent. */
   readonly emit: (event: unknown) => boolean;
-  /** Calls back each time that a slow caller has read all. */
+  /** Registers a listener that runs whenever a slow caller has caught up. */
   readonly onRead: (listener: () => void) => void;
 };
 
 export type CallHandler = (call: Call, context: CallContext) => Promise<unknown>;
 
 export type CallServer = {
-  /** Ends all connections, also those whose call goes on. */
+  /** Closes all connections, including those with a call in progress. */
   close(): Promise<void>;
 };
 
 type ServeOptions = {
-  /** A caller that does not know it is told nothing but a proof. */
+  /** A caller that does not know the secret receives nothing except the server's proof. */
   readonly secret?: string;
   readonly form?: CallForm;
 };
 
-/** Rejects with EADDRINUSE when another program listens there. */
+/** Serves calls on the socket at `path`. Rejects with EADDRINUSE if another program is listening on it. */
 export async function serveCalls(
   path: string,
   handler: CallHandler,
   options: ServeOptions = {},
 ): Promise<CallServer> {
   const sockets = new Set<Socket>();
-  // Some callers close their side behind the call, and wait.
+  // Some callers half-close the connection after sending the call, and then wait for the response.
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
@@ -161,7 +169,7 @@ function serveOne(socket: Socket, handler: CallHandler, options: ServeOptions): 
   });
 }
 
-/** Undefined for a call: callers of older versions send no challenge. */
+/** Returns undefined if the line is a call instead of a challenge, because older callers send no challenge. */
 function challengeOf(text: string): string | undefined {
   try {
     const { challenge } = JSON.parse(text) as { challenge?: unknown };
@@ -189,7 +197,7 @@ function failureOf(error: unknown): Failure {
   return { code, message: errorMessage(error), remedies, details };
 }
 
-/** The error with which the other program answered. */
+/** An error that the server returned for a call. */
 export class CallError extends CodedError {
   readonly remedies: readonly Remedy[];
 
@@ -199,14 +207,20 @@ export class CallError extends CodedError {
   }
 }
 
-/** The other side was told no secret: it hung up on the challenge, gave no proof, or was silent. */
+/**
+ * The server did not prove that it knows the secret, so the secret was not sent. It closed the
+ * connection after the challenge, sent a wrong proof, or timed out.
+ */
 export class UnprovenError extends CodedError<'E_UNPROVEN'> {
   constructor() {
     super('E_UNPROVEN', 'the process at that address could not prove that it knows the secret');
   }
 }
 
-/** The server has to prove within that time that it knows the secret, which is read when it answers. */
+/**
+ * The server must prove within `withinMs` that it knows the secret. `secret` is not called until
+ * the server responds.
+ */
 type Proof = { readonly secret: () => string; readonly withinMs: number };
 
 type SendOptions = {
@@ -217,9 +231,10 @@ type SendOptions = {
 };
 
 /**
- * Sends what `prepare` gives, once somebody listens. Rejects with CallError where that is the answer, with
- * UnprovenError where a proof is wanted and does not come, and else with the error of the connection: ECONNRESET when
- * it ends before the answer.
+ * Connects to the server, then sends the call that `buildCall` returns. Rejects with `CallError` if
+ * the server returns an error, and with `UnprovenError` if a required proof does not arrive.
+ * Otherwise it rejects with the connection's error, which is ECONNRESET if the connection closes
+ * before the response.
  */
 export function sendCall(
   path: string,
@@ -227,7 +242,7 @@ export function sendCall(
   options: SendOptions = {},
 ): Promise<unknown> {
   const { onEvent, signal, form = usualForm, proof } = options;
-  // An abort that has been tells nobody who listens from now on.
+  // A signal that is already aborted does not notify listeners that are added later.
   if (signal?.aborted === true) return Promise.reject(new Error('cancelled'));
   return new Promise((resolve, reject) => {
     const place = shortPath(path);
@@ -270,7 +285,10 @@ export function sendCall(
   });
 }
 
-/** Lasts until the server has proven itself; one that does not loses the connection. */
+/**
+ * The caller's side of the challenge. Closes the connection if the server fails to prove that it
+ * knows the secret.
+ */
 class Doubt {
   isOver = false;
   readonly #socket: Socket;
@@ -301,7 +319,7 @@ class Doubt {
   }
 }
 
-/** None comes after the end of the connection. */
+/** Calls `onLine` for each complete line, but never after the socket is destroyed. */
 function readLines(socket: Socket, lineMax: number, onLine: (line: string) => void): void {
   let rest = '';
   socket.setEncoding('utf8');
@@ -316,8 +334,9 @@ function readLines(socket: Socket, lineMax: number, onLine: (line: string) => vo
 const pathBytesMax = 107;
 
 /**
- * A name for a socket whose path is longer than the kernel takes, where Node would cut it short; good until
- * `release()`. Names that begin with NUL lie in no folder. Throws where the folder is not there. (unix(7))
+ * Returns a shorter alias for a socket path that exceeds the kernel's limit, which Node would
+ * silently truncate. The alias is valid until `release()`. Abstract socket names start with NUL and
+ * have no directory. Throws if the directory does not exist (unix(7)).
  */
 function shortPath(path: string): { readonly path: string; release(): void } {
   if (path.startsWith('\0') || Buffer.byteLength(path) <= pathBytesMax) {
@@ -330,13 +349,16 @@ function shortPath(path: string): { readonly path: string; release(): void } {
   };
 }
 
-/** The parameters of a call, which come as JSON: programs of another version may send others. */
+/** Validates the JSON parameters of a call. A program of another version may send different parameters. */
 export class CallParams {
   readonly #call: string;
   readonly #given: Readonly<Record<string, unknown>>;
   readonly #refusal: (problem: string) => Error;
 
-  /** `refusal` makes the error for those that do not fit: "needs a string as "node" for act, but got 1". */
+  /**
+   * `createError` builds the error for an invalid parameter from a text such as
+   * `needs a string as "node" for act, but got 1`.
+   */
   constructor(
     call: string,
     given: Readonly<Record<string, unknown>>,
@@ -347,6 +369,7 @@ export class CallParams {
     this.#refusal = refusal;
   }
 
+  /** Returns a parameter without validating it. */
   any(name: string): unknown {
     return this.#given[name];
   }
@@ -365,7 +388,7 @@ export class CallParams {
     return values.find((one) => one === value) ?? this.#refuse(name, `one of ${values.join(' ')}`);
   }
 
-  /** False where there is none. */
+  /** Returns false if the parameter is absent. */
   flag(name: string): boolean {
     return this.optionalFlag(name) ?? false;
   }
@@ -394,6 +417,7 @@ export class CallParams {
     return isList ? value : this.#refuse(name, 'a list of strings');
   }
 
+  /** Returns the parameters in a nested object. */
   inner(name: string): CallParams {
     const value = this.#given[name];
     const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);

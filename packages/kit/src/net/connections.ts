@@ -1,29 +1,36 @@
-// Who is connected to a server. Its files and the members of its cluster need descriptors, too, so there
-// is an end to connections; when it is reached, who has waited longest without a whole request makes
-// room. Thousands that send a byte now and then keep nobody out that way.
+// Tracks a server's connections and limits their number, because its files and its cluster peers
+// also need file descriptors. At the limit, the connection that has waited longest without a
+// complete request is closed. Thousands of clients that only send an occasional byte therefore
+// cannot lock others out.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { networkOf } from './hosts.js';
 
-/** Kept for files and members; clients may have the others. (etcd 2.3, etcdmain/etcd.go) */
+/** File descriptors reserved for files and peers. Clients may use the rest (etcd 2.3, etcdmain/etcd.go). */
 export const ownDescriptors = 150;
 
 export class Connections {
   readonly #most: number;
   readonly #mostPerAddress: number;
-  /** Below TLS: those of handshakes, of which the HTTP servers know nothing, are among them. */
+  /**
+   * The underlying TCP sockets. They include those in a TLS handshake, which the HTTP servers do
+   * not know about yet.
+   */
   readonly #sockets = new Set<Socket>();
-  /** Without a whole request, and how many bytes had come when that began; who came first stands first. */
+  /** Sockets without a complete request, oldest first, each with its `bytesRead` at the time it started waiting. */
   readonly #waiting = new Map<Socket, number>();
-  /** The answer to the last whole request. */
+  /** The response to each socket's latest complete request. */
   readonly #answering = new WeakMap<Socket, ServerResponse>();
   readonly #perAddress = new Map<string, number>();
-  /** What a request names as its socket, where that is not the connection itself. */
+  /** Maps the TLS socket that a request refers to onto its underlying TCP socket. */
   readonly #below = new WeakMap<Socket, Socket>();
   readonly #byEnds = new Map<string, Socket>();
   #isEnding = false;
 
-  /** `mostPerAddress` 0 is no limit. */
+  /**
+   * `most` limits the total number of connections, and `mostPerAddress` the number from one client,
+   * where 0 means no limit.
+   */
   constructor(options: { readonly most: number; readonly mostPerAddress: number }) {
     this.#most = options.most;
     this.#mostPerAddress = options.mostPerAddress;
@@ -51,20 +58,24 @@ export class Connections {
     });
     if (this.#sockets.size <= this.#most) return;
     for (const longest of this.#waiting.keys()) {
-      // Its end is told later: who comes until then must find another one.
+      // The 'close' event fires later. A connection that arrives before then must evict a different
+      // socket.
       this.#waiting.delete(longest);
       longest.destroy();
       break;
     }
   }
 
-  /** The handshake of a connection has ended. */
+  /** Records that a connection has completed its TLS handshake. */
   secured(socket: Socket): void {
     const below = this.#byEnds.get(endsOf(socket));
     if (below !== undefined) this.#below.set(socket, below);
   }
 
-  /** A request has begun; its connection is safe from when it is whole until it is answered. */
+  /**
+   * Records the start of a request. The connection cannot be evicted from the time the request is
+   * complete until its response is sent.
+   */
   asked(request: IncomingMessage, response: ServerResponse): void {
     const socket = this.#below.get(request.socket) ?? request.socket;
     const { headers } = request;
@@ -77,26 +88,29 @@ export class Connections {
     if (isWhole) onWhole();
     else request.once('end', onWhole);
     response.once('close', () => {
-      // An answer may come before the end of its request, and behind a request the next whole one.
+      // A response may finish before its request does, and a pipelined request may already be complete.
       request.off('end', onWhole);
       if (this.#answering.get(socket) === response && !socket.destroyed) this.#wait(request.socket);
     });
   }
 
-  /** It stays from now on: who it belongs to is known and wanted. */
+  /** Exempts a connection from eviction, because its client is known and wanted. */
   keep(socket: Socket): void {
     this.#waiting.delete(this.#below.get(socket) ?? socket);
   }
 
-  /** It was kept for a request that now has its answer: it goes to the end of the line. */
+  /**
+   * Records that the request for which `keep` was called has been answered. The connection moves to
+   * the end of the eviction queue.
+   */
   answered(socket: Socket): void {
     this.#waiting.delete(this.#below.get(socket) ?? socket);
     this.#wait(socket);
   }
 
   /**
-   * From now on each connection ends behind its request. One that has had answers ends at once, unless the next request
-   * has begun to come.
+   * Starts draining, so that each connection closes after its current request. A connection that
+   * has already been served closes immediately, unless its next request has started to arrive.
    */
   endIdle(): void {
     this.#isEnding = true;
@@ -117,7 +131,7 @@ export class Connections {
   }
 }
 
-/** Both: a client may use one port for two of ours. */
+/** The key includes both endpoints, because a client may connect from one port to two of ours. */
 function endsOf({ localAddress, localPort, remoteAddress, remotePort }: Socket): string {
   return [localAddress, localPort, remoteAddress, remotePort].join(' ');
 }

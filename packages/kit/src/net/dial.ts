@@ -1,30 +1,32 @@
-// Where a dialler inside a node really connects. A process-runtime cluster has a number C; node D
-// listens on 127.C.0.D, and what node S dials for D goes to 127.C.S.D, where a relay of the keeper
-// listens that knows both ends and can cut, delay or refuse that one directed pair. The runtime
-// sets CORRAL_DIAL=C.S for each node; nothing else does. Without it every target stays as it is.
-// Programs that are on no node have a number as well, and dial D at 127.C.250.D. Members tell this
-// address to all clients, so on a node it means D, too.
+// Maps the address that a program on a node dials to the address it really connects to. A
+// process-runtime cluster has a number C, and node D listens on 127.C.0.D. When node S dials node
+// D, it connects to 127.C.S.D instead. The daemon runs a relay there, which knows both ends and can
+// cut, delay or refuse traffic in that one direction.
+//
+// Only the runtime sets CORRAL_DIAL=C.S, for each node. Without that variable, addresses are left
+// unchanged. Programs outside the nodes have a number too, and dial D at 127.C.250.D. Members
+// advertise this address to all clients, so it also refers to D when it is dialed from a node.
 import type { SecureContext } from 'node:tls';
 
 /** The environment variable that carries "C.S". Read by main.ts files only. */
 export const dialVariable = 'CORRAL_DIAL';
 
-/** In the place of S: the programs of the machine that are on no node. */
+/** The source number S of programs on the host that run outside any node. */
 export const clientNumber = 250;
 
-/** Maps a host name or address to the one that is dialled. */
+/** Maps a host name or address to the one that is actually dialed. */
 export type DialMap = (host: string) => string;
 
-/** How one process dials others: where to, and with which certificates. */
+/** How a process dials others: the address mapping and the TLS settings. */
 export type Dialling = {
   readonly dialMap: DialMap;
-  /** For https: whom to trust and what to present, as it is now; none = Node's own trust. */
+  /** For https. Returns the current trusted CAs and client certificate. Defaults to Node's built-in trust store. */
   readonly secureContext?: (() => SecureContext) | undefined;
-  /** For https: whoever answers is the right one, whatever certificate it shows. */
+  /** For https. Skips verification of the server's certificate. */
   readonly takesAnyCertificate?: boolean | undefined;
 };
 
-/** The address of the node itself, by a value of CORRAL_DIAL; undefined where that says nothing. */
+/** Returns this node's address for a value of CORRAL_DIAL, or undefined if the value is missing or malformed. */
 export function homeFrom(value: string | undefined): string | undefined {
   const [cluster, node] = numbersOf(value) ?? [];
   return cluster === undefined ? undefined : `127.${cluster}.0.${node}`;
@@ -32,12 +34,12 @@ export function homeFrom(value: string | undefined): string | undefined {
 
 const allOrOwn = ['0.0.0.0', '::', '127.0.0.1', '::1', 'localhost'];
 
-/** On a node with one address of its own, `home`, all addresses and localhost mean that one. */
+/** On a node that has its own `nodeAddress`, maps wildcard and loopback hosts to that address. */
 export function hostHere(host: string, home: string | undefined): string {
   return home !== undefined && allOrOwn.includes(host) ? home : host;
 }
 
-/** The dial map for a value of CORRAL_DIAL; undefined or malformed means "as it is". */
+/** Creates the dial map for a value of CORRAL_DIAL. A missing or malformed value leaves addresses unchanged. */
 export function dialMapFrom(value: string | undefined): DialMap {
   const numbers = numbersOf(value);
   if (numbers === undefined) return (host) => host;

@@ -1,7 +1,7 @@
-// For those who send more than a connection takes at once.
+// Backpressure for code that writes faster than a connection can send.
 import type { Writable } from 'node:stream';
 
-/** Resolves when the stream takes more, or has closed; leaves no listener behind. */
+/** Resolves when the stream drains or closes. Removes its listeners afterwards. */
 export function drained(stream: Writable): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {

@@ -1,12 +1,12 @@
-// Hosts as URLs and TLS have them: IPv6 addresses stand in brackets in the one, and are no names in
-// the other. And what all who listen for clients have in common.
+// Host handling for URLs and TLS, and settings shared by all servers that listen for clients. An
+// IPv6 address needs brackets in a URL, and is not a valid server name in TLS.
 import { isIP } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import type { PeerCertificate } from 'node:tls';
 
 /**
- * How many connections may wait for a server to accept them: as many as the system lets (somaxconn),
- * as with Go's servers. With Node's 511, crowds that come at once wait for seconds, or give up.
+ * The length of the accept queue. As with Go's servers, it is as long as the system allows
+ * (somaxconn). With Node's default of 511, clients in a large burst wait for seconds or give up.
  */
 export const listenBacklog = 65_535;
 
@@ -15,24 +15,24 @@ const refuse = (): never => {
 };
 
 /**
- * For Fastify's option `schemaController`. It compiles schemas with libraries that take longer to load than itself,
- * and no route of ours has one.
+ * A value for Fastify's `schemaController` option that avoids loading its schema compilers. They
+ * take longer to load than Fastify itself, and none of our routes has a schema.
  */
 export const schemaless = { compilersFactory: { buildValidator: refuse, buildSerializer: refuse } };
 
-/** A host as it stands in a URL. */
+/** Formats a host for a URL by putting an IPv6 address in brackets. */
 export function bracketed(host: string): string {
   return host.includes(':') ? `[${host}]` : host;
 }
 
-/** The host of a URL's `hostname`. */
+/** Removes the IPv6 brackets from a URL's `hostname`. */
 export function unbracketed(hostname: string): string {
   return hostname.replace(/^\[|\]$/g, '');
 }
 
 /**
- * For dialling over TLS: who has to answer is `host`, whatever address is dialled for it; or anybody, where
- * certificates say nothing.
+ * Returns TLS options that verify the server's certificate against `host`, whichever address is
+ * actually dialed. With `skipVerify`, any certificate is accepted.
  */
 export function serverIdentity(
   host: string,
@@ -43,7 +43,8 @@ export function serverIdentity(
   readonly rejectUnauthorized?: false;
 } {
   return {
-    // An address is no name: it may not be sent as one (RFC 6066), only checked.
+    // An IP address must not be sent as the SNI name (RFC 6066). It is only checked against the
+    // certificate.
     servername: isIP(host) === 0 ? host : '',
     checkServerIdentity: (_dialled, certificate) => checkServerIdentity(host, certificate),
     ...(takesAny ? { rejectUnauthorized: false } : {}),
@@ -51,8 +52,9 @@ export function serverIdentity(
 }
 
 /**
- * Whom an address stands for where clients have equal shares. Who has one of IPv6 has 2^64 of them:
- * those that begin alike in four groups are one client's. (RFC 4291, 2.5.4)
+ * Returns the key that identifies a client for per-client limits. An IPv6 client has 2^64
+ * addresses, so all addresses that share their first four groups count as one client (RFC 4291,
+ * 2.5.4).
  */
 export function networkOf(address = ''): string {
   if (!address.includes(':') || address.startsWith('::ffff:')) return address;

@@ -1,5 +1,5 @@
-// HTTP to a service: plain or TLS, straight or through a proxy (absolute form for http, CONNECT for https),
-// with redirects.
+// An HTTP client for external services. It supports TLS, redirects and proxies (absolute form for
+// http, CONNECT for https).
 import type * as dns from 'node:dns';
 import type * as http from 'node:http';
 import type {
@@ -19,11 +19,11 @@ import { serverIdentity, unbracketed } from './hosts.js';
 
 export type HttpOptions = {
   readonly dialMap: DialMap;
-  /** Certificates to trust for https, asked for once. */
+  /** Returns the certificates to trust for https. Called only once. */
   readonly trusted: () => readonly string[];
-  /** host:port or URL of the proxy on the way to a target, perhaps with user and password. */
+  /** Returns the proxy to use for a target, as host:port or a URL, optionally with a user and password. */
   readonly proxyFor: (target: URL) => string | undefined;
-  /** How messages call who answers, and the setting that names the proxy. */
+  /** Text for error messages: the name of the service, and the setting that configures the proxy. */
   readonly words: { readonly service: string; readonly proxySetting: string };
 };
 
@@ -33,7 +33,7 @@ export type HttpRequest = {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** A longer answer is an error. */
+  /** The size limit for the response body. A larger body is an error. */
   readonly bytesMax: number;
 };
 
@@ -43,7 +43,10 @@ export type HttpAnswer = {
   readonly body: Buffer;
 };
 
-/** Loaded when somebody asks: of the programs that start at each boot most never do. */
+/**
+ * The options plus Node's HTTP and DNS functions. Those are loaded on first use, because most
+ * programs that start at boot never send a request.
+ */
 type Asking = HttpOptions & {
   readonly httpRequest: typeof http.request;
   readonly httpsRequest: typeof https.request;
@@ -60,12 +63,12 @@ async function prepared(options: HttpOptions): Promise<Asking> {
   return { ...options, httpRequest: plain.request, httpsRequest: secure.request, lookup };
 }
 
-/** Made of all that is trusted: more than a hundred certificates, so it is made once. */
+/** Cached because each context is built from more than a hundred trusted certificates. */
 const contexts = new WeakMap<() => readonly string[], SecureContext>();
 
 const redirectsMax = 10;
 
-/** Rejects with the system's error, or an abort. */
+/** Sends a request and follows redirects. Rejects with the system error or the abort reason. */
 export async function httpExchange(given: HttpOptions, asked: HttpRequest): Promise<HttpAnswer> {
   const options = await prepared(given);
   let { url } = asked;
@@ -90,8 +93,9 @@ function redirected(location: string, from: string, options: HttpOptions): strin
 }
 
 /**
- * Where a service may send this machine: not to addresses of the own link, behind which clouds keep
- * the secrets of their machines, unless it has that address itself. URLs that the operator names are not checked.
+ * Whether a redirect may be followed. A service must not redirect to a link-local address other
+ * than its own, because cloud providers serve instance secrets there. URLs that the operator
+ * configures are not checked.
  */
 export function isAllowedRedirect(from: URL, to: URL): boolean {
   const isHttp = to.protocol === 'http:' || to.protocol === 'https:';
@@ -108,7 +112,10 @@ function isLinkLocal(address: string): boolean {
   return /^(::ffff:)?(169\.254\.|a9fe:)|^fe[89ab][0-9a-f]:/i.test(address);
 }
 
-/** Looks at the very address that is then connected to: a name may change what it stands for. */
+/**
+ * A DNS lookup that rejects link-local addresses. It checks the exact address that will be dialed,
+ * because a name may resolve differently the next time.
+ */
 function guardedLookup(asking: Asking): LookupFunction {
   return (host, options, done) => {
     asking.lookup(host, { ...options, all: true }, (error, found) => {
@@ -129,7 +136,7 @@ async function open(
   const { httpRequest, httpsRequest } = options;
   const target = new URL(url);
   const authorization = basic(target);
-  // They are for the server alone.
+  // The credentials are meant only for the server, so remove them from the URL.
   target.username = target.password = '';
   const secure = target.protocol === 'https:';
   const headers: Record<string, string | number> = {
@@ -157,7 +164,7 @@ async function open(
     }
     const socket = await tunnel({ ...proxy, ...at(proxy.url) }, target, signal, options);
     const createConnection = (): Socket => tlsConnect({ socket, ...tls });
-    // An agent would dial by itself instead of using the tunnel.
+    // An agent would dial the target itself instead of using the tunnel.
     const tunnelled = { ...base, agent: undefined, path, createConnection };
     return send(httpsRequest(tunnelled), body);
   }
@@ -233,13 +240,13 @@ type Proxy = {
   readonly ask: (options: RequestOptions) => ClientRequest;
 };
 
-/** The header for the user and the password of a URL; undefined without them. */
+/** Returns the Basic authorization header for a URL's credentials, or undefined if it has none. */
 function basic({ username, password }: URL): string | undefined {
   const user = [username, password].map(decodeURIComponent).join(':');
   return user === ':' ? undefined : `Basic ${Buffer.from(user).toString('base64')}`;
 }
 
-/** The request to the proxy itself, in the clear unless its own URL is https. */
+/** Parses a proxy setting. The connection to the proxy itself is unencrypted unless the proxy's URL is https. */
 function readProxy(text: string, options: Asking): Proxy {
   const { httpRequest, httpsRequest } = options;
   const url = new URL(/^https?:\/\//i.test(text) ? text : `http://${text}`);

@@ -1,4 +1,4 @@
-// Listens at several addresses as one server, and can give them up for a while.
+// Listens on several addresses as one server, and can release them temporarily.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
@@ -7,7 +7,7 @@ import { systemErrorCode } from '../errors/errors.js';
 export type ListenAddress = {
   readonly host: string;
   readonly port: number;
-  /** Skipped on a machine that lacks this address. */
+  /** Whether to skip the address on a machine that does not have it. */
   readonly isOptional?: boolean;
 };
 
@@ -27,7 +27,7 @@ export class Listener {
   #handler: ((socket: Socket) => void) | undefined;
   #servers: readonly Server[] = [];
   #binding: Promise<void> | undefined;
-  /** Somebody has connected. */
+  /** Whether any client has connected. */
   isUsed = false;
   #state: 'open' | 'shut' | 'closed' = 'shut';
 
@@ -42,7 +42,10 @@ export class Listener {
     return listener;
   }
 
-  /** The handler gets paused sockets. While there is none, connections wait. */
+  /**
+   * Sets the connection handler, which receives paused sockets. Connections are queued while there
+   * is no handler.
+   */
   serve(handler: ((socket: Socket) => void) | undefined): void {
     this.#handler = handler;
     const waiting = [...this.#waiting];
@@ -65,7 +68,7 @@ export class Listener {
     await (this.#binding ??= this.#bind().finally(() => (this.#binding = undefined)));
   }
 
-  /** Connections that a handler has got stay open. */
+  /** Stops listening permanently. Connections that were already passed to a handler stay open. */
   close(): void {
     this.#state = 'closed';
     this.shut();
@@ -85,7 +88,7 @@ export class Listener {
         for (const bound of servers) bound.close();
         throw error;
       }
-      // A failed accept, for lack of descriptors, must not end the process.
+      // A failed accept, for example when file descriptors run out, must not crash the process.
       servers.push(server.on('error', () => undefined));
     }
     this.#servers = servers;

@@ -1,9 +1,10 @@
-// GET /debug/member: a member's state, for Corral's status, health checks and proxy. It needs no quorum, no password
-// and neither API, so it tells a member that holds its clients from one that is slow or gone.
+// GET /debug/member reports a member's state to Corral's status, health checks and proxy. It needs
+// no quorum, no password and neither API version, so it can distinguish a member that is holding
+// client requests from one that is slow or down.
 
 export const memberProbePath = '/debug/member';
 
-/** Ids are hex. */
+/** The response of GET /debug/member. IDs are hexadecimal. */
 export type MemberProbe = {
   readonly id: string;
   readonly role: 'leader' | 'follower' | 'candidate';
@@ -11,13 +12,13 @@ export type MemberProbe = {
   readonly commit: number;
   readonly applied: number;
   readonly leader: string | null;
-  /** False while requests of clients wait for the member's first quorum. */
+  /** False while client requests are waiting for the member's first quorum. */
   readonly serves: boolean;
   readonly learners: readonly string[];
   readonly alarms: readonly { readonly alarm: string; readonly memberId: string }[];
 };
 
-/** Undefined for the response of a real etcd or of an earlier release, which lack the route. */
+/** Returns undefined for a response from a real etcd or an earlier release, neither of which has the route. */
 export function parseMemberProbe(body: string): MemberProbe | undefined {
   try {
     const probe = JSON.parse(body) as Partial<MemberProbe> | null;

@@ -1,8 +1,11 @@
-// A connection inside this process, for a request that Node's server of HTTP/1.1 is to answer.
+// An in-process connection, used to pass a request to Node's HTTP/1.1 server.
 import { duplexPair } from 'node:stream';
 import type { Duplex } from 'node:stream';
 
-/** The client's end and the server's. Each hears when the other one breaks off, which Node's own pair does not tell. */
+/**
+ * Returns the client end and the server end. Unlike with a bare `duplexPair`, each end is destroyed
+ * when the other one aborts.
+ */
 export function memoryConnection(): readonly [near: Duplex, far: Duplex] {
   const [near, far] = duplexPair();
   near.once('close', () => far.destroy());

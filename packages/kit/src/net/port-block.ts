@@ -1,14 +1,18 @@
-// Blocks of ports of 127.0.0.1, one for each process: nobody takes a port of it that is given, and not yet or no
-// longer listened to. A process holds the last port of its block, as a sign for others.
+// Gives each process its own block of ports on 127.0.0.1, so that no other process takes a port
+// that has been assigned but is not currently bound. A process claims a block by listening on its
+// last port.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { systemErrorCode } from '../errors/errors.js';
 
 const [blocks, portsEach] = [100, 100] as const;
-/** How many ports of a block can be given. */
+/** The number of usable ports in a block. */
 export const blockPortsMax = portsEach - 1;
 
-/** Gives the first port of a block from `firstPort` on. Without a free one it shares that of another process. */
+/**
+ * Claims a block at or above `firstPort` and returns its first port. If no block is free, shares
+ * another process's block.
+ */
 export async function claimPortBlock(firstPort: number, seed: number): Promise<number> {
   const firstOf = (i: number): number => firstPort + ((seed + i) % blocks) * portsEach;
   for (let i = 0; i < blocks; i += 1) {

@@ -1,13 +1,17 @@
-// Gives each new connection to who speaks its protocol: HTTP/1.1 or HTTP/2, which its first bytes tell.
+// Detects from its first bytes whether a new connection speaks HTTP/1.1 or HTTP/2, and passes it to
+// the matching handler.
 import type { Socket } from 'node:net';
 
 type ToNode = (socket: Socket) => void;
-/** Serves a connection of HTTP/2, of which `firstBytes` were read. `toNode` takes those of HTTP/1.1. */
+/**
+ * Serves an HTTP/2 connection from which `firstBytes` have been read. `toNodeServer` passes an
+ * HTTP/1.1 connection to Node's server.
+ */
 export type TakeHttp2 = (socket: Socket, firstBytes: Buffer, toNode: ToNode) => void;
 
-/** With it begins what every client of HTTP/2 says first, and no method of HTTP/1.1. */
+/** The start of the HTTP/2 connection preface. No HTTP/1.1 method starts with these bytes. */
 const beginning = Buffer.from('PRI');
-/** For the rest of these three bytes. */
+/** How long to wait for the rest of `http2Prefix` after part of it has arrived. */
 const restMs = 30_000;
 const noBytes = Buffer.alloc(0);
 
@@ -15,16 +19,19 @@ export class Protocols {
   readonly #idleMs: number;
   readonly #onHttp2: (socket: Socket) => void;
   #take: TakeHttp2 | undefined;
-  /** Came before there was somebody to serve them. */
+  /** HTTP/2 connections that arrived before a handler was set. */
   #waiting: Parameters<TakeHttp2>[] = [];
 
-  /** A connection that says nothing for `idleMs` ends, 0: never; `onHttp2` hears of each connection of HTTP/2. */
+  /**
+   * A connection that sends nothing for `idleMs` is closed, unless `idleMs` is 0. `onHttp2` is
+   * notified of each HTTP/2 connection.
+   */
   constructor(idleMs: number, onHttp2: (socket: Socket) => void) {
     this.#idleMs = idleMs;
     this.#onHttp2 = onHttp2;
   }
 
-  /** From now on `take` gets the connections of HTTP/2, those that waited first. */
+  /** Sets the handler for HTTP/2 connections, and passes it those that were waiting. */
   serve(take: TakeHttp2): void {
     this.#take = take;
     for (const [socket, ...rest] of this.#waiting.splice(0)) {
@@ -32,7 +39,7 @@ export class Protocols {
     }
   }
 
-  /** `toHttp1` gets a connection of HTTP/1.1 with what was read of it. */
+  /** Detects a connection's protocol. For HTTP/1.1, calls `onHttp1` with the bytes read so far. */
   choose(
     socket: Socket,
     toNode: ToNode,

@@ -1,12 +1,15 @@
-// Terminals send "/v2/keys/日本" as it was typed. Go's servers take such bytes in a request line, Node's
-// parser refuses them; here they are percent-encoded on their way to it. Nothing else of HTTP is judged a
-// second time: the parser gets a head or a body at a time, and says itself when a request has ended. If it
-// sees an end elsewhere, all that follows on the connection goes to it as it comes.
+// Accepts non-ASCII bytes in HTTP request lines. Terminals send "/v2/keys/日本" exactly as typed.
+// Go's servers accept such bytes, but Node's parser rejects them, so they are percent-encoded
+// before they reach it.
+//
+// This file does not otherwise validate HTTP. It feeds the parser one head or body at a time, and
+// relies on the parser to say when a request has ended. If the parser finds a boundary somewhere
+// else, the rest of the connection is passed through unchanged.
 import { isAscii } from 'node:buffer';
 import type { IncomingMessage, Server } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** Has bytes parsed; gives the request whose head ended there. */
+/** Feeds bytes to Node's parser. Returns the request if its head ended in those bytes. */
 type Parse = (bytes: Buffer) => IncomingMessage | undefined;
 
 const blankLine = Buffer.from('\r\n\r\n');
@@ -14,15 +17,16 @@ const [lineFeed, carriageReturn] = [10, 13];
 const rawByte = /[\x80-\xff]/g;
 const nothing = Buffer.alloc(0);
 
-/** Percent-encodes what is no ASCII in `text`, one character a byte. */
+/** Percent-encodes the non-ASCII characters of `text`, in which each character stands for one byte. */
 export function encodeRaw(text: string): string {
   return text.replace(rawByte, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`);
 }
 
 /**
- * From now on the server takes raw bytes in the line of every request. Not for a server with listeners for
- * 'upgrade' or 'connect': their connections change hands. Gives the event of a new connection that is ready
- * for HTTP, whose first listener has it parsed.
+ * Makes the server accept non-ASCII bytes in every request line. Do not use it on a server with
+ * 'upgrade' or 'connect' listeners, because those take over the connection. Returns the name of the
+ * event that announces a connection that is ready for HTTP. The event's first listener attaches the
+ * parser.
  */
 export function takeRawLines(server: Server): 'connection' | 'secureConnection' {
   const event = 'setSecureContext' in server ? 'secureConnection' : 'connection';
@@ -46,18 +50,18 @@ export function takeRawLines(server: Server): 'connection' | 'secureConnection' 
   return event;
 }
 
-/** The requests of one connection. */
+/** Encodes the request lines of one connection. */
 class RawLines {
   readonly #socket: Socket;
   readonly #parse: Parse;
   #isInLine = true;
-  /** The last bytes of this head or of these chunks: a blank line may come in several packets. */
+  /** The last bytes of the current head or chunked body, kept because a blank line may span several packets. */
   #last: Buffer = nothing;
-  /** The request whose body is on its way. */
+  /** The request whose body is being received. */
   #message: IncomingMessage | undefined;
-  /** Bytes that its body still has; undefined: it comes in chunks. */
+  /** The number of body bytes still to come, or undefined if the body is chunked. */
   #left: number | undefined;
-  /** The parser sees other ends than this. */
+  /** Set when the parser and this class disagree about where a head or body ends. */
   #isLost = false;
 
   constructor(socket: Socket, parse: Parse) {
@@ -76,7 +80,7 @@ class RawLines {
     }
   }
 
-  /** Passes the first part of `bytes` on; gives its length. */
+  /** Feeds the next section of `bytes` to the parser, and returns its length. */
   #pass(bytes: Buffer): number {
     if (this.#isLost) {
       this.#parse(bytes);
@@ -114,7 +118,7 @@ class RawLines {
       this.#left === undefined ? this.#toBlankLine(bytes) : bytes.subarray(0, this.#left);
     this.#parse(piece);
     if (this.#left !== undefined) this.#left -= piece.length;
-    // Chunks end with a blank line, but not every blank line ends them.
+    // A chunked body ends with a blank line, but may also contain blank lines.
     const mayEnd = this.#left === undefined ? this.#last.equals(blankLine) : this.#left === 0;
     this.#isLost = message.complete ? !mayEnd : this.#left === 0;
     if (message.complete) {
@@ -124,7 +128,7 @@ class RawLines {
     return piece.length;
   }
 
-  /** `bytes` up to the end of the first blank line, or all; notes how that ends. */
+  /** Returns `bytes` through the end of the first blank line, or all of them if there is none. Updates `#tail`. */
   #toBlankLine(bytes: Buffer): Buffer {
     const before = this.#last.subarray(-3);
     const seam =
@@ -146,7 +150,7 @@ class RawLines {
   }
 }
 
-/** Line ends at the beginning: they may stand before a request. */
+/** Counts leading CR and LF bytes, which may precede a request. */
 function countBreaks(bytes: Buffer): number {
   let count = 0;
   while (bytes[count] === lineFeed || bytes[count] === carriageReturn) count += 1;

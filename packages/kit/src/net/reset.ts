@@ -1,9 +1,10 @@
-// Ends a connection as one that has failed.
+// Aborts a connection so that the peer sees a failure.
 import type { Duplex } from 'node:stream';
 
 /**
- * With a reset. The system refuses that while the end of this side is under way: Node then keeps the socket open, and
- * its process never exits. The other side gets that end instead.
+ * Closes the connection with a TCP reset. The system rejects a reset while this side's shutdown is
+ * in progress, and Node then keeps the socket open and never exits. In that case the peer gets the
+ * normal close instead.
  */
 export function resetConnection(socket: Duplex & { resetAndDestroy(): unknown }): void {
   if (socket.writableEnded && !socket.writableFinished) socket.destroy();

@@ -1,12 +1,13 @@
-// A connection that goes on with another protocol behind a request of HTTP/1.1. Node's event 'upgrade' would do it, but
-// a server that listens to it gets every other request with an Upgrade header without its body, too, and Java's client
-// sends one that is to be answered as if it had none.
+// Switches a connection to another protocol after an HTTP/1.1 request. Node's 'upgrade' event is
+// not used, because a server that listens for it receives every request with an Upgrade header
+// there, without its body. Java's client sends such a request, and expects the header to be
+// ignored.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
 const switchingProtocols = 101;
 
-/** Whether a request asks for a WebSocket. (RFC 6455, 4.2.1) */
+/** Whether a request is a WebSocket handshake (RFC 6455, 4.2.1). */
 export function asksForWebSocket({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
   const isIn = (list: string | undefined, word: string): boolean =>
     list?.split(',').some((one) => one.trim().toLowerCase() === word) === true;
@@ -14,9 +15,9 @@ export function asksForWebSocket({ headers }: Pick<IncomingMessage, 'headers'>):
 }
 
 /**
- * Takes the connection of a request without a body from Node's server: what comes from now on is for the new listeners
- * of 'data'. For the server it waits for its answer until it closes. With `headers`
- * it agrees first, and says nothing else.
+ * Takes the connection of a bodyless request away from Node's server, so that further input goes
+ * only to new 'data' listeners. The server regards the response as pending until the connection
+ * closes. If `headers` is given, first sends a 101 response with exactly those headers.
  */
 export function takeConnection(
   { socket }: IncomingMessage,

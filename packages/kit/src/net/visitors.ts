@@ -1,6 +1,6 @@
-// Requests that are refused: those that a page of another origin sends, and those for a name that is not ours.
-// A foreign page can make any name of its own mean this machine (DNS rebinding), so only names that cannot
-// change their meaning are answered. (RFC 6454; RFC 6761, 6.3)
+// Rejects cross-origin requests and requests for an unknown host name. A foreign page can point any
+// name that it controls at this machine (DNS rebinding), so by default only names that cannot be
+// rebound are served (RFC 6454; RFC 6761, 6.3).
 import { isIP } from 'node:net';
 import { unbracketed } from './hosts.js';
 
@@ -12,8 +12,9 @@ export type Visit = {
 const startWithName = (name: string): string => `start it with --allow-host ${name}`;
 
 /**
- * Why the request is refused; undefined where it is welcome. `names` are more hosts that are ours, and `cure` says
- * what to do about one that is not.
+ * Returns the reason for rejecting a request, or undefined if it is allowed. `allowedHosts` lists
+ * additional host names to accept, and `formatHint` says what to do about a name that is not
+ * accepted.
  */
 export function refusalOfVisit(
   { host, origin }: Visit,
@@ -27,7 +28,7 @@ export function refusalOfVisit(
   if (!isOwn && !names.some((one) => one.toLowerCase() === name)) {
     return `the host name ${name} is not allowed by this server: ${cure(name)}`;
   }
-  // A proxy in front may have TLS: the scheme says nothing.
+  // The scheme is ignored, because a reverse proxy may terminate TLS.
   if (origin === undefined || parseUrl(origin)?.host === asked.host) return undefined;
   return 'cross-origin requests are not allowed';
 }

@@ -1,18 +1,19 @@
-// Reads the requests on keys that make up nearly all load, in front of Node's own parser: a whole GET,
-// PUT, POST or DELETE with plain headers. Whatever else comes, comes in parts or looks odd is
-// for Node's server, which gets the connection as it arrived. This file refuses nothing and guesses nothing.
+// A fast path, ahead of Node's HTTP parser, for the key requests that make up nearly all load: a
+// complete GET, PUT, POST or DELETE with common headers. Any other request, including one that is
+// fragmented or looks unusual, goes to Node's server with the connection's bytes unchanged. The
+// fast path never rejects a request and never guesses.
 import type { IncomingHttpHeaders, Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { encodeRaw, takeRawLines } from './raw-lines.js';
 
-/** A request on a key, as it came. */
+/** A complete /v2/keys request, as it was received. */
 export type WholeRequest = {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
   readonly url: string;
-  /** One object for all requests with the same head. */
+  /** Shared by all requests that have identical headers. */
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
-  /** Bytes from its beginning to its end. */
+  /** The total size of the request in bytes. */
   readonly length: number;
   readonly socket: Socket;
 };
@@ -21,10 +22,13 @@ type Head = { readonly headers: IncomingHttpHeaders; readonly bodyBytes: number 
 
 const headEnd = Buffer.from('\r\n\r\n');
 const headBytesMax = 8 * 1024;
-/** Different sets of headers that are remembered: a program sends the same ones again and again. */
+/** The number of distinct header blocks to cache. A client usually sends the same headers with every request. */
 const knownMax = 1_000;
 const requestLine = /^(GET|PUT|POST|DELETE) (\/v2\/keys[!-~\x80-\xff]*) HTTP\/1\.1$/;
-/** These change nothing in how a request is read, but for the two that `readHead` looks at. */
+/**
+ * Headers that do not affect how a request is parsed, plus Connection and Content-Length, which
+ * `parseHead` checks.
+ */
 const headerLine =
   /^(host|user-agent|accept|accept-encoding|accept-language|content-type|content-length|connection|authorization|via|x-[a-z-]+): ?([!-~](?:[ -~]*[!-~])?)$/i;
 const noBody = Buffer.alloc(0);
@@ -32,7 +36,10 @@ const noBody = Buffer.alloc(0);
 export class WholeRequests {
   readonly #heads = new Map<string, Head | undefined>();
 
-  /** The request that `bytes` begin with, if it is whole and of the known kind. Others may follow it. */
+  /**
+   * Parses the request at the start of `bytes`, if it is complete and eligible for the fast path.
+   * More requests may follow it.
+   */
   read(bytes: Buffer, socket: Socket): WholeRequest | undefined {
     const end = bytes.indexOf(headEnd);
     if (end < 0 || end > headBytesMax) return undefined;
@@ -67,8 +74,9 @@ export class WholeRequests {
 }
 
 /**
- * Lets `take` have each new connection of a server first, behind its handshake where that has TLS; `toNode`
- * gives it to the server, which takes raw bytes in request lines then, as this does.
+ * Passes each new connection to `onConnection` before the server sees it, after the TLS handshake
+ * if there is one. `toNodeServer` passes the connection on to the server, which then accepts
+ * non-ASCII bytes in request lines just as the fast path does.
  */
 export function inFrontOfNode(
   server: Server,
@@ -83,8 +91,8 @@ export function inFrontOfNode(
 }
 
 /**
- * Gives a connection to Node's server, with bytes that it has not seen. Whoever read it until now has
- * taken its listeners away.
+ * Passes a connection to Node's server, together with `bytes` that were already read from it. The
+ * previous reader must have removed its listeners.
  */
 export function giveToNode(socket: Socket, bytes: Buffer, toNode: (socket: Socket) => void): void {
   socket.pause();

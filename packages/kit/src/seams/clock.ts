@@ -1,28 +1,28 @@
-// The only place that reads the machine's clocks or sets timers. Everything else takes a Clock, so
-// that tests and the simulator can hand in their own.
+// The only module that reads the machine's clocks or sets timers. All other code takes a `Clock`,
+// so that tests and the simulator can inject their own.
 import { uptime } from 'node:os';
 import { performance } from 'node:perf_hooks';
 
-/** A pending timer; cancelling twice is harmless. */
+/** A pending timer. Canceling it twice is harmless. */
 export interface Timer {
   cancel(): void;
 }
 
-/** Time as the code sees it. */
+/** The source of time and timers. */
 export interface Clock {
   /** Monotonic milliseconds (fractions allowed); never steps back. */
   now(): number;
   /** Milliseconds since the Unix epoch; may step in either direction. */
   wallTime(): number;
-  /** Calls `callback` once after `delayMs`. With `background` the timer keeps no process alive. */
+  /** Calls `callback` once after `delayMs`. A `background` timer does not keep the process alive. */
   setTimer(delayMs: number, callback: () => void, options?: { background?: boolean }): Timer;
   /** Resolves after `delayMs`; rejects with the signal's reason when aborted. */
   sleep(delayMs: number, options?: { signal?: AbortSignal | undefined }): Promise<void>;
-  /** Calls `callback` every `periodMs` (25 days at most) until cancelled. */
+  /** Calls `callback` every `periodMs` (25 days at most) until canceled. */
   every(periodMs: number, callback: () => void, options?: { background?: boolean }): Timer;
 }
 
-/** `every` for clocks that have only `setTimer`: the next time is set before the callback runs. */
+/** Implements `Clock.every` with `setTimer`. The next timer is set before the callback runs. */
 export function everyWith(
   clock: Pick<Clock, 'setTimer'>,
   periodMs: number,
@@ -42,8 +42,8 @@ export function everyWith(
 const awakeStepMs = 10;
 
 /**
- * `setTimer` that leaves out the time in which this process stands still: before the delay is over, the process
- * hears what has come meanwhile.
+ * Like `setTimer`, but does not count time during which the process is paused or blocked. The
+ * process can therefore handle input that arrived in the meantime before the timer fires.
  */
 export function setAwakeTimer(
   clock: Pick<Clock, 'setTimer'>,
@@ -61,10 +61,10 @@ export function setAwakeTimer(
   return { cancel: () => timer.cancel() };
 }
 
-/** Node fires a longer timer at once (setTimeout takes 31 bits). */
+/** Node fires a longer timer immediately, because `setTimeout` takes a 31-bit delay. */
 const timerMsMax = 2 ** 31 - 1;
 
-/** The machine's own clock. Delays may be as long as one likes, Infinity included. */
+/** The real clock. Delays can be arbitrarily long, including Infinity. */
 export const systemClock: Clock = {
   now: () => performance.now(),
   wallTime: () => Date.now(),
@@ -90,12 +90,15 @@ export const systemClock: Clock = {
   },
 };
 
-/** Milliseconds since the machine started, sleep included: the same for all its programs. */
+/**
+ * Milliseconds since the machine booted, including time asleep. All processes on the machine see
+ * the same value.
+ */
 export function uptimeMs(): number {
   return uptime() * 1_000;
 }
 
-/** `Clock.sleep` in terms of `Clock.setTimer`; for implementations of Clock. */
+/** Implements `Clock.sleep` with `setTimer`. */
 export function sleepWith(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted === true) {

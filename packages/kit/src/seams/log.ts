@@ -1,6 +1,6 @@
-// Structured logging: a fixed message, facts as fields, one JSON object per line. Control
-// characters are escaped and a field cannot take the place of time, level or message, so a log line
-// cannot be forged by a key name. Logging never throws.
+// Structured logging, with one JSON object per line: a fixed message, and the details as fields.
+// Control characters are escaped and no field can override the time, level or message, so a crafted
+// key name cannot forge a log line. Logging never throws.
 import { errorMessage } from '../errors/errors.js';
 import type { Clock } from './clock.js';
 
@@ -21,7 +21,7 @@ export interface Logger {
 export function jsonLogger(options: {
   readonly clock: Clock;
   readonly write: (line: string) => void;
-  /** Decides per line, so that a level can change while the program runs; default: info and up. */
+  /** Called for each line, so that the level can change at run time. Defaults to info and above. */
   readonly enabled?: (level: LogLevel) => boolean;
   readonly fields?: LogFields;
 }): Logger {
@@ -41,7 +41,7 @@ export function jsonLogger(options: {
   };
 }
 
-/** A logger that says nothing. */
+/** A logger that discards everything. */
 export const silentLogger: Logger = {
   debug: () => undefined,
   info: () => undefined,
@@ -50,7 +50,10 @@ export const silentLogger: Logger = {
   child: () => silentLogger,
 };
 
-/** What JSON leaves as it is although terminals and line readers act on it: DEL, C1, U+2028/9. */
+/**
+ * Characters that JSON does not escape although terminals and line readers act on them: DEL, C1,
+ * U+2028 and U+2029.
+ */
 const active = /[\u007f-\u009f\u2028\u2029]/g;
 
 function render(head: LogFields, fields: LogFields): string {
@@ -72,7 +75,7 @@ function printable(_key: string, value: unknown): unknown {
   return value;
 }
 
-/** The path of a request's target: values and credentials that a target may carry stay out of logs. */
+/** Returns only the path of a request target, so that query values and credentials stay out of logs. */
 export function pathForLog(target = ''): string {
   return target.replace(/^[a-z]+:\/\/[^/]*/i, '').replace(/\?[^]*$/, '');
 }

@@ -1,6 +1,6 @@
-// Seeded randomness: xoshiro128** seeded through splitmix32. Same seed, same numbers, on every
-// machine. `fork` derives an independent stream by label, so that drawing more numbers for one
-// concern does not change another.
+// Seeded randomness: xoshiro128** seeded through splitmix32. A seed gives the same numbers on every
+// machine. `fork` derives an independent stream from a label, so that drawing more numbers for one
+// purpose does not affect another.
 import { randomBytes } from 'node:crypto';
 
 /** A source of random numbers. */
@@ -9,11 +9,11 @@ export interface Prng {
   next(): number;
   /** An integer in [0, limit). */
   below(limit: number): number;
-  /** An independent stream that depends on this one's seed and on the label only. */
+  /** Returns an independent stream that depends only on this stream's seed and on `label`. */
   fork(label: string): Prng;
 }
 
-/** A stream that `seed` (32 bits are used) determines. */
+/** Returns the stream for `seed`, of which the low 32 bits are used. */
 export function seededPrng(seed: number): Prng {
   return new Xoshiro128(seed >>> 0);
 }

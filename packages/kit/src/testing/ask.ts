@@ -1,4 +1,4 @@
-// Requests with headers that fetch() keeps for itself.
+// An HTTP client for tests that need to set headers which `fetch()` does not allow.
 import { once } from 'node:events';
 import { request } from 'node:http';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
@@ -15,9 +15,9 @@ export async function ask(
   options: {
     readonly method?: string;
     readonly headers?: Readonly<Record<string, string | string[]>>;
-    /** In place of that of the address, and sent as it is. */
+    /** Replaces the URL's path, and is sent verbatim. */
     readonly path?: string;
-    /** In place of host and port. */
+    /** A Unix socket to connect to instead of the URL's host and port. */
     readonly socketPath?: string;
     readonly body?: string | Buffer;
   } = {},

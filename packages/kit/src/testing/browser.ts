@@ -1,13 +1,13 @@
-// Debian's Chromium for tests of pages, which start it with playwright-core.
+// Locates Debian's Chromium for browser tests, which launch it with playwright-core.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { tellNotTested } from './not-tested.js';
 
-/** The one without windows takes less than half of the processor time. */
+/** The headless shell is preferred because it uses less than half the CPU time. */
 const places = ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium'];
 const installed = places.find((place) => existsSync(place));
 
-/** It finds no host but this machine, as one whose network is off. */
+/** Launch options under which the browser can reach only this machine, as if the network were off. */
 export const browserOptions = {
   executablePath: join(import.meta.dirname, '../../../../tools/browser.js'),
   args: [
@@ -16,12 +16,12 @@ export const browserOptions = {
     '--disable-background-networking',
     '--disable-component-update',
     '--disable-gpu',
-    // Root has none.
+    // Chromium's sandbox does not work for root.
     '--no-sandbox',
   ],
 };
 
-/** Says that `page` is not tested where there is none. */
+/** Whether a browser is installed. If not, reports that `page` is not tested. */
 export function hasBrowserFor(page: string): boolean {
   const isThere = installed !== undefined;
   if (!isThere)

@@ -1,4 +1,5 @@
-// Certificates for tests, good and bad ones, made with openssl in a directory of the test's own.
+// Generates valid and invalid certificates for tests, using openssl in a directory that the test
+// provides.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 
@@ -13,25 +14,25 @@ function isThere(): boolean {
 export type Pair = { readonly cert: string; readonly key: string };
 
 export type Authority = Pair & {
-  /** Files of a certificate of this CA; see `Wanted`. The same question gives the same files. */
+  /** Issues a certificate signed by this CA. The same name and options return the same files. */
   issue(name: string, wanted?: Wanted): Pair;
 };
 
 export type Wanted = {
-  /** subjectAltName as openssl writes it; '' = none. */
+  /** The subjectAltName in openssl's syntax, or '' for none. */
   readonly san?: string;
   /** extendedKeyUsage. */
   readonly usage?: string;
   readonly days?: number;
-  /** Its organizations, which Kubernetes takes for the groups of a user. */
+  /** The subject's organizations, which Kubernetes treats as the user's groups. */
   readonly groups?: readonly string[];
-  /** What it is signed with; default SHA-256. */
+  /** The signature digest. Defaults to SHA-256. */
   readonly digest?: 'sha1';
 };
 
 const keys = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
 
-/** A new CA whose files are named after it; it signs itself with `digest`. */
+/** Creates a CA that is self-signed with `digest`. Its files are `name`.crt and `name`.key. */
 export function makeAuthority(folder: string, name = 'ca', digest = 'sha256'): Authority {
   const path = (file: string): string => join(folder, file);
   const cert = path(`${name}.crt`);

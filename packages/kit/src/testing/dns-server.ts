@@ -1,4 +1,4 @@
-// A DNS server of a few records on 127.0.0.1, for SRV, A and PTR questions. (RFC 1035, RFC 2782)
+// A small DNS server on 127.0.0.1 that answers SRV, A and PTR queries (RFC 1035, RFC 2782).
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 

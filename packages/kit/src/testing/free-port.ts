@@ -1,11 +1,11 @@
-// Ports where nobody listens: for tests of what is down, and for programs that cannot take port 0.
+// Unused ports, for tests of a server that is down and for programs that cannot listen on port 0.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { blockPortsMax, claimPortBlock } from '../net/port-block.js';
 
 /**
- * They lie below those that the system gives to connections and to servers without a port of their own (32768 and
- * up): it would give one away before its program has it.
+ * The ports are below the ephemeral range (32768 and up), because the system could give a port in
+ * that range to another socket before the program binds it.
  */
 const firstPort = 10_000;
 let given = 0;
@@ -15,12 +15,12 @@ function ownBlock(): Promise<number> {
   return (block ??= claimPortBlock(firstPort, process.pid));
 }
 
-/** From 0 to 99, for addresses: no other process of tests on this machine has the same. */
+/** Returns a number from 0 to 99 that no other test process on this machine has, for building addresses. */
 export async function ownNumber(): Promise<number> {
   return ((await ownBlock()) - firstPort) / (blockPortsMax + 1);
 }
 
-/** Ports of 127.0.0.1 where nobody listens now, each another one. */
+/** Returns `count` distinct ports that are currently unused on 127.0.0.1. */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const first = await ownBlock();
   const ports: number[] = [];
@@ -44,13 +44,13 @@ async function isFree(port: number): Promise<boolean> {
   return true;
 }
 
-/** A port of 127.0.0.1 where nobody listens now. */
+/** Returns a port that is currently unused on 127.0.0.1. */
 export async function freePort(): Promise<number> {
   const [port = 0] = await freePorts(1);
   return port;
 }
 
-/** The URL of a server that is not there: connections to it are refused. */
+/** Returns a URL on which nothing listens, so that connections to it are refused. */
 export async function refusingUrl(): Promise<string> {
   return `http://127.0.0.1:${await freePort()}`;
 }

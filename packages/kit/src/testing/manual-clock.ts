@@ -1,4 +1,4 @@
-// A clock that only moves when told to.
+// A fake clock that moves only when a test advances it.
 import { everyWith, sleepWith } from '../seams/clock.js';
 import type { Clock, Timer } from '../seams/clock.js';
 
@@ -41,12 +41,12 @@ export class ManualClock implements Clock {
     return sleepWith(this, delayMs, options.signal);
   }
 
-  /** How many timers wait. */
+  /** The number of timers that have not fired yet. */
   get pendingTimers(): number {
     return this.#pending.size;
   }
 
-  /** Moves time on, running due timers in order; promises settle before, between and after them. */
+  /** Advances time and runs the due timers in order. Promises settle before, between and after the timers. */
   async advance(byMs: number): Promise<void> {
     const end = this.#now + byMs;
     await settle();

@@ -14,7 +14,10 @@ export type Ginkgo = {
   build(directory: string, flags?: readonly string[]): Promise<string>;
 };
 
-/** The variables that select this Go. Undefined where it is missing, with a note that `subject` is not tested. */
+/**
+ * Returns the environment variables that select this Go. If it is missing, reports that `subject`
+ * is not tested and returns undefined.
+ */
 export function newerGoFor(subject: string): Variables | undefined {
   const root = process.env['CORRAL_TEST_GO'] ?? '';
   if (root === '' || !existsSync(join(root, 'usr/bin/go'))) {
@@ -31,7 +34,7 @@ export function newerGoFor(subject: string): Variables | undefined {
   };
 }
 
-/** Undefined where it is missing, with a note that says so. */
+/** Returns Ginkgo. If it is missing, reports that it is not tested and returns undefined. */
 export function ginkgoHere(): Ginkgo | undefined {
   const go = newerGoFor('Ginkgo');
   if (go === undefined) return undefined;

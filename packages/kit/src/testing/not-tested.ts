@@ -1,9 +1,13 @@
-// What a run of tests leaves out on this machine, and why: each reason once, however many files have it.
+// Reports what a test run skips on this machine, and why. Each reason appears once, however many
+// test files report it.
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** A line at the end of the run, where tools/closing-line-reporter.js gathers them; else at once. */
+/**
+ * Reports a skipped feature at the end of the run if tools/closing-line-reporter.js is collecting
+ * the lines, and immediately otherwise.
+ */
 export function tellNotTested(line: string): void {
   const folder = process.env['CORRAL_NOT_TESTED'];
   if (folder === undefined) {

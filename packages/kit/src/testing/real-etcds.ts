@@ -1,16 +1,18 @@
-// The real etcds on a PATH. A program takes the first one that it finds: with the PATH that is given here, that is it.
+// Finds the real etcd binaries on a PATH. Programs use the first etcd they find, so each result
+// comes with a PATH that puts it first.
 import { execFileSync } from 'node:child_process';
 import { basename, delimiter, join } from 'node:path';
 import { etcdShimDirectory } from '../machine/programs.js';
 
 export type RealEtcd = {
   readonly version: string;
-  /** 3.6 has none. */
+  /** Whether it serves the v2 API, which etcd 3.6 removed. */
   readonly hasV2: boolean;
+  /** A value for PATH that selects this etcd. */
   readonly path: string;
 };
 
-/** The newest first. */
+/** Returns the real etcds on `path`, newest first. */
 export function realEtcds(path: string): readonly RealEtcd[] {
   return path
     .split(delimiter)
@@ -25,14 +27,14 @@ export function realEtcds(path: string): readonly RealEtcd[] {
     }));
 }
 
-/** Throws an error with a message for people. */
+/** Throws a user-facing error if there is no real etcd on `path`. */
 export function newestEtcd(path: string | undefined): RealEtcd {
   const [newest] = realEtcds(path ?? '');
   if (newest === undefined) throw new Error('there is no real etcd on PATH');
   return newest;
 }
 
-/** Empty for what is no etcd, or is Corral's. */
+/** Returns '' if the file is not an etcd, or is Corral's own. */
 function versionOf(file: string): string {
   try {
     const options = { encoding: 'utf8', env: {}, stdio: 'pipe' } as const;

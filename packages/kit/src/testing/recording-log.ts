@@ -1,4 +1,4 @@
-// A logger that keeps its lines for assertions.
+// A logger that records its lines for assertions.
 import type { LogFields, LogLevel, Logger } from '../seams/log.js';
 
 export type LogLine = {

@@ -1,26 +1,28 @@
-// Text files as people save them: with a byte-order mark, in UTF-16, with the line ends of Windows
-// or of an old Mac. Old code pages are not guessed: their bytes are refused, with their place.
+// Decodes text files as editors save them: with a byte-order mark, in UTF-16, or with Windows or
+// classic Mac line endings. Legacy code pages are not guessed. Invalid bytes are rejected with
+// their position.
 import { CodedError } from '../errors/errors.js';
 
-/** Its details have `line` and `column`, counted from 1, and the `byte`. */
+/** A file contains an invalid byte. The details have its `line` and `column`, counted from 1, and the `byte`. */
 export class TextEncodingError extends CodedError<'E_TEXT_ENCODING'> {}
 
 /**
- * The text of a file without its mark, every line ended by "\n". A "\r" inside a line is content,
- * unless the file has no "\n" at all. Throws TextEncodingError for bytes that are no UTF-8.
+ * Decodes a file, removes its byte-order mark and normalizes line endings to LF. A CR inside a line
+ * is kept as content, unless the file contains no LF at all. Throws `TextEncodingError` for invalid
+ * bytes.
  */
 export function decodeText(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const text = (decodeUtf16(buffer) ?? decodeUtf8(buffer)).replace(/^\uFEFF+/, '');
   if (!text.includes('\r')) return text;
-  // Two "\r" stand before the "\n" of a file that was converted twice.
+  // A file that was converted twice has two CRs before each LF.
   return text.includes('\n') ? text.replace(/(?<!\r)\r+\n/g, '\n') : text.replaceAll('\r', '\n');
 }
 
 function decodeUtf8(bytes: Buffer): string {
   const text = bytes.toString('utf8');
   let offset = 0;
-  // U+FFFD stands for what cannot be read, if the file itself does not have it there.
+  // U+FFFD marks an invalid byte, unless the file really contains that character at this offset.
   for (const part of text.split('\uFFFD')) {
     offset += Buffer.byteLength(part);
     if (offset === bytes.length) break;
@@ -32,13 +34,13 @@ function decodeUtf8(bytes: Buffer): string {
   return text;
 }
 
-/** Undefined for all that is not UTF-16 by its mark, or beyond doubt by its first line. */
+/** Returns undefined unless a byte-order mark or the first line clearly identifies the bytes as UTF-16. */
 function decodeUtf16(bytes: Buffer): string | undefined {
   const mark = bytes.toString('latin1', 0, 2);
   if (mark === '\u00FF\u00FE') return checkedUtf16(bytes);
   const even = bytes.subarray(0, bytes.length - (bytes.length % 2));
   if (mark === '\u00FE\u00FF') return checkedUtf16(bytes, Buffer.from(even).swap16());
-  // Without a zero byte it is UTF-8, and there is no need to try.
+  // Without a zero among the first two bytes, the file is UTF-8.
   if (even.length !== bytes.length || !bytes.subarray(0, 2).includes(0)) return undefined;
   const text = (bytes[0] === 0 ? Buffer.from(bytes).swap16() : bytes).toString('utf16le');
   return /^[\t -~]*([\r\n]|$)/.test(text) && !/[\0\p{Surrogate}]/u.test(text) ? text : undefined;

@@ -1,18 +1,18 @@
-// Durations as people write them: 250ms, 5s, 2m, 1h.
+// Parses human-readable durations such as 250ms, 5s, 2m and 1h.
 
-/** Milliseconds, or a text with its unit. */
+/** A number of milliseconds, or a string with a unit. */
 export type Duration = number | `${number}${'ms' | 's' | 'm' | 'h'}`;
 
 const factors: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 
-/** In milliseconds; undefined when it is none. */
+/** Returns milliseconds, or undefined if the text is not a duration. */
 export function parseDuration(text: string): number | undefined {
   const match = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text);
   const factor = factors[match?.[2] ?? ''];
   return match === null || factor === undefined ? undefined : Number(match[1]) * factor;
 }
 
-/** Throws RangeError for a text that is none. */
+/** Throws RangeError if `duration` is a string that is not a valid duration. */
 export function milliseconds(duration: Duration): number {
   const value = typeof duration === 'number' ? duration : parseDuration(duration);
   if (value !== undefined) return value;

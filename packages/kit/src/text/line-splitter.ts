@@ -1,14 +1,14 @@
-// Lines of bytes that come in pieces. Each byte is looked at once, however many pieces a line takes, and of an
-// endless line only the beginning is held.
+// Splits a stream of byte chunks into lines. Each byte is scanned once, however many chunks a line
+// spans, and only the start of an overlong line is buffered.
 import { StringDecoder } from 'node:string_decoder';
 
 export type SplitLine = {
   readonly text: string;
-  /** Its length in the file, with its end. */
+  /** The line's length in the input, including its newline. */
   readonly bytes: number;
 };
 
-/** A longer line ends with a mark that says how much is missing. */
+/** A longer line is truncated, and ends with a note of how many bytes were omitted. */
 export const lineBytesMax = 1024 * 1024;
 const newline = 10;
 
@@ -22,7 +22,7 @@ export class LineSplitter {
     this.#bytesMax = bytesMax;
   }
 
-  /** The lines that end in this piece. Its memory may be used again. */
+  /** Returns the lines that end in `chunk`. The caller may reuse the chunk's memory afterwards. */
   push(piece: Buffer): readonly SplitLine[] {
     const lines: SplitLine[] = [];
     let from = 0;
@@ -33,12 +33,12 @@ export class LineSplitter {
       lines.push({ bytes: this.#bytes + 1, text: this.rest() });
       from = end + 1;
     }
-    // A copy, since it outlives the piece.
+    // Copy the remainder, because it outlives the chunk.
     if (from < piece.length) this.#hold(Buffer.from(piece.subarray(from)));
     return lines;
   }
 
-  /** The line that has begun; what follows is another one. */
+  /** Returns the buffered partial line, and starts a new line. */
   rest(): string {
     const [only, ...more] = this.#parts;
     const held = only === undefined || more.length > 0 ? Buffer.concat(this.#parts) : only;
@@ -47,7 +47,7 @@ export class LineSplitter {
     this.#held = 0;
     this.#bytes = 0;
     if (missing === 0) return held.toString('utf8');
-    // Without half a character at its end.
+    // StringDecoder drops an incomplete character at the end.
     const text = new StringDecoder('utf8').write(held);
     return `${text}… (${missing} more bytes of this line omitted)`;
   }

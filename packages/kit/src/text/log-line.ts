@@ -1,18 +1,22 @@
-// A line of our programs, or of etcd, for people: time, what happened, to whom. In a pipe it stays what it is, JSON.
+// Formats a JSON log line from Corral's programs or etcd for human readers, as time, message and
+// fields. Piped output stays JSON.
 import { escapeControls } from './words.js';
 
-/** Each part is a text without control characters. */
+/** The parts of a log line, with control characters escaped. */
 export type LineParts = {
   /** The time of day in UTC: `15:01:39.725`. */
   readonly clock: string;
-  /** `info`, `warn`, `error`; etcd has `fatal`, too. */
+  /** `info`, `warn` or `error`. etcd also has `fatal`. */
   readonly level: string;
   readonly message: string;
-  /** `term=4 leader=n3 (63a079a38431d44c)` */
+  /** The remaining fields, such as `term=4 leader=n3 (63a079a38431d44c)`. */
   readonly facts: string;
 };
 
-/** "15:01:39.725  lost leader  term=4 leader=n3 (63a079a38431d44c)"; other programs' lines unchanged. */
+/**
+ * Formats a line as "15:01:39.725 lost leader term=4 leader=n3 (63a079a38431d44c)". Lines of other
+ * programs are returned unchanged.
+ */
 export function readableLine(text: string): string {
   const parts = lineParts(text);
   if (parts === undefined) return text;
@@ -21,7 +25,7 @@ export function readableLine(text: string): string {
   return [clock, `${loud}${message}`, facts].join('  ').trimEnd();
 }
 
-/** Undefined for lines of other programs. */
+/** Returns undefined for lines of other programs. */
 export function lineParts(text: string): LineParts | undefined {
   const known = parse(text);
   if (known === undefined) return undefined;
@@ -57,7 +61,10 @@ function parse(text: string): Known | undefined {
   }
 }
 
-/** etcd 3.4 and later write `ts`, as a text or in seconds, and where in their code they are. */
+/**
+ * etcd 3.4 and later log the time as `ts`, as a string or in seconds. They also log the source
+ * location as `caller`, which is dropped.
+ */
 function withTime(facts: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   const { ts, ...others } = facts;
   if (typeof ts !== 'string' && typeof ts !== 'number') return facts;

@@ -1,11 +1,11 @@
-// The name that somebody who mistyped one most likely meant.
+// Suggests the intended name for a mistyped one.
 
-/** The nearest of `names` by typing mistakes; undefined if none is. */
+/** Returns the name with the smallest edit distance from `input`, or undefined if none is close enough. */
 export function nearestName(wrong: string, names: readonly string[]): string | undefined {
   let best: string | undefined;
   let bestDistance = Math.floor(wrong.length / 4) + 1;
   for (const name of names) {
-    // Each letter more or less counts.
+    // The distance is at least the difference in length.
     if (Math.abs(name.length - wrong.length) > bestDistance) continue;
     const distance = typingMistakes(wrong, name);
     if (distance < bestDistance || (distance === bestDistance && best === undefined)) {
@@ -16,7 +16,7 @@ export function nearestName(wrong: string, names: readonly string[]): string | u
   return best;
 }
 
-/** Insertions, deletions, replacements, and two neighbours that changed places (Damerau). */
+/** Counts insertions, deletions, substitutions and transpositions of adjacent characters (Damerau). */
 export function typingMistakes(a: string, b: string): number {
   let before: number[] = [];
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);

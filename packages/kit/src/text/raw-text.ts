@@ -1,5 +1,6 @@
-// Text that may hold bytes which are no UTF-8: each of them is a lone surrogate, U+DC80 to U+DCFF, which no text has.
-// So such text goes wherever text goes, and gives its bytes back. (PEP 383, as Python has it)
+// Raw text is a string that can hold bytes that are not valid UTF-8. Each such byte is stored as a
+// lone surrogate from U+DC80 to U+DCFF, which valid text never contains. Raw text can therefore be
+// used like any string, and converted back to its exact bytes (Python's PEP 383).
 import { isUtf8 } from 'node:buffer';
 
 const rawBytes = /([\udc80-\udcff]+)/u;
@@ -22,7 +23,7 @@ export function rawText(bytes: Uint8Array): string {
   return units.toString('utf16le', 0, end);
 }
 
-/** The bytes that `rawText` was given; other text becomes UTF-8. */
+/** The inverse of `decodeRawText`. Ordinary text is encoded as UTF-8. */
 export function rawTextBytes(text: string): Buffer {
   if (!hasRawBytes(text)) return Buffer.from(text);
   const bytes = Buffer.allocUnsafe(Buffer.byteLength(text));
@@ -37,11 +38,11 @@ export function rawTextBytes(text: string): Buffer {
   return bytes.subarray(0, end);
 }
 
-/** Undefined where no valid UTF-8 sequence starts. */
+/** Returns undefined if no valid UTF-8 sequence starts at `offset`. */
 function codePointAt(bytes: Buffer, at: number): number | undefined {
   const first = bytes[at] ?? 0;
   if (first < 0x80) return first;
-  // The leading ones of the first byte.
+  // The number of leading one bits in the first byte is the length of the sequence.
   const length = Math.clz32(~first << 24);
   if (length < 2 || length > 4) return undefined;
   let point = first & (0x7f >> length);
@@ -62,7 +63,7 @@ export function hasRawBytes(text: string): boolean {
   return rawBytes.test(text);
 }
 
-/** For a URL: `%ff`. */
+/** Like `encodeURIComponent`, but also encodes raw bytes, for example as `%ff`. */
 export function percentEncoded(text: string): string {
   if (!hasRawBytes(text)) return encodeURIComponent(text);
   const hex = (part: string): string => Buffer.from(part, 'latin1').toString('hex');

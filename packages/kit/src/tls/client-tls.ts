@@ -1,19 +1,19 @@
-// The certificates that a command-line client names: whom to trust, and the pair to show. Messages are those
-// of the Go programs that ours stand for. (etcdctl 2.3, command/util.go)
+// Loads a command-line client's TLS files: the CAs to trust and the key pair to present. Error
+// messages match those of the original Go programs (etcdctl 2.3, command/util.go).
 import { errorMessage, systemErrorCode } from '../errors/errors.js';
 import { certificateBlocks, leniency, pairProblem, readPemFile } from './pem.js';
 import { TlsFilesError } from './tls-files.js';
 import { trustedCertificates } from './trust.js';
 
 export type ClientTls = {
-  /** PEM, as are the next two. */
+  /** `ca`, `cert` and `key` are PEM text. */
   readonly ca: readonly string[];
   readonly cert: string | undefined;
   readonly key: string | undefined;
   readonly ciphers?: string;
 };
 
-/** Throws TlsFilesError with what Go says of a bad file. */
+/** Throws `TlsFilesError`, with Go's message, for an unusable file. */
 export function readClientTls(
   {
     certFile,
@@ -49,7 +49,7 @@ function readPem(file: string): string {
 function checkPair(cert: string, key: string): void {
   const problem = pairProblem(cert, key);
   if (problem === undefined) return;
-  // Go's words for the commonest.
+  // Use Go's wording for the most common problem.
   const [, hint] = /^key values mismatch: (.*)$/.exec(problem) ?? [];
   if (hint === undefined) throw bad(`tls: failed to use certificate and key: ${problem}`);
   throw bad(`tls: private key does not match public key: ${hint}`);

@@ -1,5 +1,5 @@
-// Certificates that a program makes for itself: a CA of its own, and what it signs. Node can read X.509 but not write
-// it, so the few DER structures that are needed are put together here. (RFC 5280)
+// Issues self-generated certificates: a private CA and the certificates that it signs. Node can
+// read X.509 but not write it, so the few DER structures that are needed are built here (RFC 5280).
 import { createHash, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -21,7 +21,10 @@ type Wanted = {
   readonly hosts: readonly string[];
 };
 
-/** A CA, one certificate of it for `hosts`, and others for clients; valid from a day before `now`, for ten years unless told. */
+/**
+ * Creates a CA, a server certificate for `hosts`, and a function that issues client certificates.
+ * All are valid from one day before `now` until `days` after it, ten years by default.
+ */
 export function issueCertificates(options: {
   readonly authorityName: string;
   readonly hosts: readonly string[];
@@ -75,7 +78,7 @@ function certificate(wanted: Wanted): string {
 }
 
 function extensions({ publicKey, issuer, hosts }: Wanted): Buffer[] {
-  // Who signs itself is the CA.
+  // The self-signed certificate is the CA.
   const isCa = publicKey === issuer.publicKey;
   const list = [
     extension([2, 5, 29, 19], true, isCa ? sequence(der(0x01, Buffer.from([0xff]))) : sequence()),
@@ -85,7 +88,7 @@ function extensions({ publicKey, issuer, hosts }: Wanted): Buffer[] {
     extension([2, 5, 29, 35], false, sequence(der(0x80, keyId(issuer.publicKey)))),
   ];
   if (isCa) return list;
-  // serverAuth for one with names, else clientAuth.
+  // serverAuth for a certificate with host names, otherwise clientAuth.
   const usage = sequence(objectId([1, 3, 6, 1, 5, 5, 7, 3, hosts.length > 0 ? 1 : 2]));
   const names = sequence(...hosts.map(hostName));
   return [
@@ -95,7 +98,7 @@ function extensions({ publicKey, issuer, hosts }: Wanted): Buffer[] {
   ];
 }
 
-/** As a name, or as an address. */
+/** Encodes a subject alternative name as a DNS name or an IP address. */
 function hostName(host: string): Buffer {
   const version = isIP(host);
   if (version === 0) return der(0x82, Buffer.from(host, 'ascii'));

@@ -1,5 +1,5 @@
-// Certificates and keys as people have them: read whatever editor saved them, and what is wrong with
-// them said in words that help. Those of etcd 2's time are signed with SHA-1, which Node refuses.
+// Reads users' PEM certificates and keys, whichever editor saved them, and explains what is wrong
+// with them. Certificates from etcd 2's era are signed with SHA-1, which Node rejects.
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { DEFAULT_CIPHERS } from 'node:tls';
 import { errorMessage } from '../errors/errors.js';
@@ -9,7 +9,10 @@ import { TextEncodingError, decodeText } from '../text/decode-text.js';
 /** A system's bundle of CAs has a few hundred KiB. */
 const pemBytesMax = 16 * 1024 * 1024;
 
-/** The text of a PEM file; of another file something without PEM. Throws TooLargeError, or the system's error. */
+/**
+ * Returns the text of a PEM file. A binary file yields text without PEM blocks. Throws
+ * `TooLargeError` or a system error.
+ */
 export function readPemFile(file: string): string {
   const bytes = readLimitedSync(file, pemBytesMax);
   try {
@@ -25,7 +28,10 @@ export function certificateBlocks(text: string): readonly string[] {
   return text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
 }
 
-/** Why a key cannot serve with the first certificate of `cert`, and the cure; undefined if it can. */
+/**
+ * Explains why `key` cannot be used with the first certificate in `cert`, and how to fix that.
+ * Returns undefined if they match.
+ */
 export function pairProblem(cert: string, key: string): string | undefined {
   const blocks = certificateBlocks(cert);
   if (blocks.length === 0) {
@@ -50,27 +56,28 @@ export function pairProblem(cert: string, key: string): string | undefined {
   }
 }
 
-/** sha1WithRSAEncryption, ecdsa-with-SHA1, as DER has them. */
+/** The DER-encoded OIDs of sha1WithRSAEncryption and ecdsa-with-SHA1. */
 const weakSignatures = ['2a864886f70d010105', '2a8648ce3d0401'];
 
-/** Whether a certificate of a PEM text is signed with SHA-1, which Node refuses by default. */
+/** Whether any certificate in a PEM text is signed with SHA-1, which Node rejects by default. */
 export function isWeaklySigned(text: string): boolean {
   return certificateBlocks(text).some((block) => {
     try {
       const { raw, subject, issuer } = new X509Certificate(block);
-      // Nobody checks the signature of a root.
+      // A root certificate's signature is never verified.
       if (subject === issuer) return false;
       return weakSignatures.some((id) => raw.includes(Buffer.from(id, 'hex')));
     } catch {
-      // A damaged one is refused, or passed over, by what uses it.
+      // The code that uses a damaged certificate rejects or skips it.
       return false;
     }
   });
 }
 
 /**
- * For a context of certificates that the user has named: it takes old ones, as Go programs of etcd 2's time
- * did. Without any Node's level stays.
+ * Returns TLS options that lower the security level if any of the user's certificates is signed
+ * with SHA-1, because Go programs of etcd 2's era accepted those. Otherwise Node's default level
+ * applies.
  */
 export function leniency(texts: readonly string[]): { readonly ciphers?: string } {
   return texts.some(isWeaklySigned) ? { ciphers: `${DEFAULT_CIPHERS}:@SECLEVEL=0` } : {};

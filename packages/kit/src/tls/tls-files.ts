@@ -1,7 +1,7 @@
-// A certificate, its key and the CAs beside them, as files that may be replaced while the program
-// runs: what is in them serves for listening (server certificate, demand for client certificates)
-// and for dialling (client certificate, whom to trust). A new file that is no good is reported, and
-// the old content goes on. (etcd 2.3 documentation, security.md; Go's crypto/tls)
+// Loads a certificate, its key and the CAs from files that may be replaced at run time. They are
+// used both for listening (the server certificate, and verifying clients) and for dialing (the
+// client certificate, and verifying servers). If a replacement is unusable, the error is logged and
+// the previous contents stay in use (etcd 2.3 documentation, security.md; Go's crypto/tls).
 import { X509Certificate, constants } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
@@ -11,26 +11,26 @@ import type { Clock, Timer } from '../seams/clock.js';
 import type { Logger } from '../seams/log.js';
 import { certificateBlocks, isWeaklySigned, leniency, pairProblem, readPemFile } from './pem.js';
 
-/** A file cannot be read, holds no PEM, or key and certificate do not belong together. */
+/** A file is unreadable or contains no PEM data, or the key does not match the certificate. */
 export class TlsFilesError extends CodedError<'E_TLS_FILES'> {}
 
 export type TlsProtocol = Pick<SecureContextOptions, 'ciphers' | 'minVersion' | 'maxVersion'>;
 
 export type TlsFileNames = {
-  /** Certificate (and chain) and key, PEM; both or none. */
+  /** The PEM certificate, with its chain, and the key. Set both or neither. */
   readonly certFile: string | undefined;
   readonly keyFile: string | undefined;
-  /** CAs that certify the other side; none = those that the system trusts. */
+  /** The CAs that verify the peer. If empty, the system's CAs are trusted. */
   readonly caFiles: readonly string[];
-  /** When listening: only clients with a certificate of these CAs are let in. */
+  /** Whether the server admits only clients with a certificate from these CAs. */
   readonly clientCertAuth: boolean;
-  /** The protocols and ciphers that connections may use; default Node's choice from TLS 1.2 on. */
+  /** The allowed protocol versions and ciphers. Defaults to Node's ciphers with TLS 1.2 or later. */
   readonly protocol?: TlsProtocol | undefined;
 };
 
 export type TlsFilesOptions = {
   readonly names: TlsFileNames;
-  /** Stand in for missing CA files (PEM). */
+  /** Returns the PEM certificates to trust when there are no CA files. */
   readonly roots: () => readonly string[];
   readonly clock: Clock;
   readonly logger: Logger;
@@ -42,7 +42,7 @@ type Content = {
   readonly ca: readonly string[];
 };
 
-/** How long after a change of the files new connections may still get the old ones. */
+/** The longest time after a file changes that new connections may still use the old contents. */
 export const tlsReloadMs = 1_000;
 /** A client that never finishes its handshake is dropped. */
 const handshakeTimeoutMs = 10_000;
@@ -66,13 +66,16 @@ export class TlsFiles {
     this.#timer = options.clock.every(tlsReloadMs, () => this.refresh(), { background: true });
   }
 
-  /** For dialling: presents the pair, if there is one, and trusts the CAs. TLS 1.2 or newer. */
+  /**
+   * Returns the context for dialing, which presents the key pair, if any, and trusts the CAs. The
+   * default minimum is TLS 1.2.
+   */
   dialContext(): SecureContext {
     this.#dialContext ??= createSecureContext({ ...this.#pair(), ca: this.#trusted() });
     return this.#dialContext;
   }
 
-  /** For `createServer` of node:tls and node:https; then call `follow` with the server. */
+  /** Returns options for `createServer` of node:tls or node:https. Pass the resulting server to `follow`. */
   serverOptions(): TlsOptions {
     const { clientCertAuth } = this.#options.names;
     return {
@@ -83,13 +86,13 @@ export class TlsFiles {
     };
   }
 
-  /** New connections of this server use the files as they are then; refused ones are reported. */
+  /** Keeps the server's certificates in sync with the files, and logs the handshakes that it rejects. */
   follow(server: Server): void {
     this.#servers.add(server);
     server.on('tlsClientError', (error, socket) => this.#complain(error, socket));
   }
 
-  /** Looks whether the files have changed; done every second. Never throws. */
+  /** Reloads the files if they have changed. Runs every second and never throws. */
   refresh(): void {
     const now = this.#fingerprint();
     if (now === this.#seen) return;
@@ -144,7 +147,7 @@ export class TlsFiles {
     this.#warnOfOpenKey();
   }
 
-  /** Who can read the key can be this server. */
+  /** Anyone who can read the key can impersonate this server. */
   #warnOfOpenKey(): void {
     const { names, logger } = this.#options;
     if (names.keyFile === undefined) return;
@@ -164,7 +167,7 @@ export class TlsFiles {
           const { ino, size, mtimeNs } = statSync(file, { bigint: true });
           return `${ino} ${size} ${mtimeNs}`;
         } catch (error) {
-          // Whatever keeps it from being read is told when it is read.
+          // The error is reported later, when the file is read.
           return systemErrorCode(error) ?? '-';
         }
       })
@@ -192,19 +195,20 @@ export class TlsFiles {
 
   #serverContextOptions(): SecureContextOptions {
     if (!this.#options.names.clientCertAuth) return this.#pair();
-    // No tickets: the holder of one is let in without showing the certificate again, which may have
-    // expired since.
+    // Disable session tickets, because a client with a ticket is admitted without presenting its
+    // certificate, which may have expired since.
     const secureOptions = constants.SSL_OP_NO_TICKET;
     return { ...this.#pair(), ca: this.#trusted(), secureOptions };
   }
 
-  /** At most one line a second: anybody can connect again and again. */
+  /** Logs at most once per second, because anyone can connect repeatedly. */
   #complain(error: Error, socket: TLSSocket): void {
     const { clock, logger } = this.#options;
     const now = clock.now();
     if (now - this.#complainedAt < 1_000) return;
     this.#complainedAt = now;
-    // A refused certificate is known to the socket; the error then only says that it was closed.
+    // The socket has the reason why a certificate was rejected. In that case `error` says only that
+    // the connection was closed.
     const refusal = socket.authorizationError as Error | string | null | undefined;
     const why = refusal === 'INVALID_PURPOSE' ? forServersOnly : errorMessage(refusal ?? error);
     logger.warn('rejected connection', { remote: socket.remoteAddress, error: why });
@@ -227,7 +231,7 @@ function readContent({ certFile, keyFile, caFiles }: TlsFileNames): Content {
     throw new TlsFilesError('E_TLS_FILES', `cannot use ${pair}: ${problem}`, { details });
   }
   try {
-    // With CAs of its own, if only none: reading Node's takes 20 ms.
+    // Pass an empty CA list, because loading Node's default CAs takes 20 ms.
     createSecureContext({ cert, key, ca: [], ...leniency([cert]) });
   } catch (error) {
     throw new TlsFilesError(
@@ -240,7 +244,7 @@ function readContent({ certFile, keyFile, caFiles }: TlsFileNames): Content {
   return { cert, key, ca };
 }
 
-/** The text of a file of PEM certificates, each of which can be read. */
+/** Reads a file of PEM certificates, and checks that each one parses. */
 function readCertificates(file: string): string {
   const text = read(file);
   const blocks = certificateBlocks(text);

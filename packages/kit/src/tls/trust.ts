@@ -1,5 +1,5 @@
-// Certificates that Go programs trust and Node alone does not: SSL_CERT_FILE, SSL_CERT_DIR and the
-// system's bundle (crypto/x509 of Go, root_linux.go).
+// Loads the CAs that Go programs trust but Node by default does not: SSL_CERT_FILE, SSL_CERT_DIR
+// and the system's bundle (Go's crypto/x509, root_linux.go).
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
@@ -13,11 +13,11 @@ const systemBundles = [
 ];
 
 /**
- * The certificates to hand to Node as `ca` (PEM): SSL_CERT_FILE and every file of SSL_CERT_DIR
- * (folders separated by colons), each standing in for what the system has of its kind, and Node's
- * own list where the system has none. The system's folder holds what its bundle holds, so the bundle
- * is read for either; it is left out when both variables are set. Files that cannot be read are left
- * out. Each of them costs time with every TLS context that is made of it.
+ * Returns the PEM certificates to pass to Node as `ca`. SSL_CERT_FILE replaces the system's bundle,
+ * and the colon-separated SSL_CERT_DIR replaces the system's directory. That directory has the same
+ * contents as the bundle, so the bundle is read for either, and is omitted only if both variables
+ * are set. Node's built-in list is added if no bundle is read. Unreadable files are skipped. Each
+ * certificate slows down the creation of every TLS context that uses it.
  */
 export function trustedCertificates(
   environment: Readonly<Record<string, string | undefined>>,

@@ -1,11 +1,11 @@
-// Waiting for a condition with back-off, bounded by a deadline or a signal.
+// Waits for a condition with backoff, bounded by a deadline or a signal.
 import { CodedError } from '../errors/errors.js';
 import type { Clock } from '../seams/clock.js';
 import type { Prng } from '../seams/prng.js';
 
 /**
- * Exponential delays: `firstMs`, doubled up to `maxMs`, each multiplied by 1 +- `jitter` (a share,
- * 0 to 1; it needs `prng`).
+ * Generates delays that start at `firstMs` and double up to `maxMs`. Each is multiplied by 1 +-
+ * `jitter`, a fraction from 0 to 1 that requires `prng`.
  */
 export function backoff(options: {
   readonly firstMs: number;
@@ -29,14 +29,14 @@ export function backoff(options: {
   };
 }
 
-/** Thrown by `poll` when the time is over. */
+/** Thrown by `poll` when it times out. */
 export class PollTimeoutError extends CodedError<'E_TIMEOUT'> {}
 
 /**
- * Calls `attempt` until it gives something other than undefined, and gives that.
- * Waits `intervalMs` (default 5, growing to `intervalMaxMs`, default 100) between attempts.
- * Throws PollTimeoutError naming `what` after `timeoutMs`, also while an attempt hangs; rejects at
- * once when `signal` aborts or an attempt throws.
+ * Calls `attempt` until it returns something other than undefined, and returns that value. The wait
+ * between attempts grows from `intervalMs` (default 5) to `intervalMaxMs` (default 100). After
+ * `timeoutMs`, throws a `PollTimeoutError` that names `what`, even if an attempt is hanging.
+ * Rejects immediately if `signal` aborts or an attempt throws.
  */
 export async function poll<T>(
   attempt: () => T | undefined | Promise<T | undefined>,

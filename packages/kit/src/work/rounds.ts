@@ -1,33 +1,39 @@
-// Work that is done in rounds: again and again, and sooner when there is news.
+// Runs a task in rounds: periodically, and sooner when it is woken.
 import { errorMessage } from '../errors/errors.js';
 import type { Clock } from '../seams/clock.js';
 import type { Logger } from '../seams/log.js';
 
 export type RoundsOptions = {
   readonly clock: Clock;
-  /** Between the end of a round and the next one without news. */
+  /** The delay between the end of a round and the next round, unless `wake` is called. */
   readonly periodMs: number;
-  /** The same after a round that failed. Default `periodMs`. */
+  /** The delay after a failed round. Defaults to `periodMs`. */
   readonly retryMs?: number;
-  /** Between the first news and the round for it, so that what comes together is done together. */
+  /**
+   * The delay between the first `wake` and its round, so that changes that arrive together are
+   * handled together.
+   */
   readonly gatherMs: number;
-  /** After a round, news waits for so many times as long as that took, and 1 second at most. Default 0. */
+  /**
+   * A cooldown factor. After a round, a `wake` is delayed by this multiple of the round's duration,
+   * up to 1 second. Defaults to 0.
+   */
   readonly rest?: number;
   readonly round: () => Promise<void>;
   readonly logger: Logger;
-  /** The meaning of a failed round, for the log. The first of several in a row is told. */
+  /** The log message for a failed round. Only the first of consecutive failures is logged. */
   readonly failure: string;
 };
 
-/** A round that takes long has waited for the store more than it has worked. */
+/** Caps the cooldown, because a long round has spent more time waiting for the store than working. */
 const restMaxMs = 1_000;
 
-/** One round at a time. The first begins at once. */
+/** Runs one round at a time. The first round starts immediately. */
 export class Rounds {
   readonly #options: RoundsOptions;
   readonly #closing = new AbortController();
   readonly #ended: Promise<void>;
-  /** Aborted by news that came after the last round had begun. */
+  /** Aborted by a `wake` that came after the latest round started. */
   #news = new AbortController();
   #isFailing = false;
 
@@ -36,12 +42,12 @@ export class Rounds {
     this.#ended = this.#run();
   }
 
-  /** There is news: a round that begins after this call will come soon. */
+  /** Signals a change, so that a new round starts soon after this call. */
   wake(): void {
     this.#news.abort();
   }
 
-  /** Resolves when the round under way has ended; no other follows. */
+  /** Stops scheduling rounds, and resolves when the current one has finished. */
   async close(): Promise<void> {
     this.#closing.abort();
     await this.#ended;

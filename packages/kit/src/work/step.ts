@@ -1,4 +1,4 @@
-// How work that takes a while tells where it is.
+// The progress events of a long-running operation.
 
 export type Step =
   | { readonly kind: 'step'; readonly name: string; readonly state: 'started' }

@@ -11,7 +11,7 @@ const put = (name: string, content: string | Buffer, seconds = 1_000): void => {
   writeFileSync(join(folder, name), content);
   utimesSync(join(folder, name), seconds, seconds);
 };
-/** What the bundled program left behind. */
+/** Returns the global value that the bundled program set. */
 const ran = (): unknown => Reflect.get(globalThis, 'bundledTest');
 
 const program = asFunction("globalThis.bundledTest = require('node:path').sep;");
@@ -35,7 +35,7 @@ test('starts nothing until it is told to', () => {
   expect(ran()).toBe('/');
 });
 
-/** What V8 made of the program. */
+/** Returns the contents of a V8 code cache file for the program. */
 function compiled(): Buffer {
   const made = read()!;
   made.run();
@@ -64,7 +64,7 @@ test.each([
   ['of another source', (bytes: Buffer) => encodeCompiled(Buffer.from('x'), bytes.subarray(8))],
 ])('does without compiled code %s', (_, damaged) => {
   put('main.compiled', damaged(compiled()));
-  // V8 was given none, so that it had nothing to refuse.
+  // V8 received no cached data, so it had nothing to reject.
   expect(read()?.script.cachedDataRejected).toBeUndefined();
 });
 

@@ -1,4 +1,4 @@
-// Coded errors and what is said of anything thrown.
+// Tests of `CodedError` and of the helpers that describe thrown values.
 import { expect, it } from 'vitest';
 import { CodedError, errorMessage, systemErrorCode } from '../../src/errors/errors.js';
 

@@ -1,4 +1,4 @@
-// Reading up to a limit: files at and past it, input without a size, and streams without an end.
+// Tests of size-limited reads: files at and over the limit, input of unknown size, and endless streams.
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// Go's command-line dialect, case by case as package flag decides it.
+// Tests that flags are parsed exactly as Go's flag package parses them.
 import { describe, expect, it } from 'vitest';
 import { goFlagsMessage, parseGoBoolean, parseGoFlags } from '../../src/go/flags.js';
 

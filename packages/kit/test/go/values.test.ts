@@ -1,4 +1,4 @@
-// Numbers and durations as Go reads and writes them.
+// Tests that durations are parsed and formatted as in Go.
 import { expect, it } from 'vitest';
 import { goDuration, parseGoDuration } from '../../src/index.js';
 

@@ -1,4 +1,4 @@
-// A server and its owner: two real processes and the pipe between them.
+// Tests the pipe between a server and its owner, with two real processes.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,7 +13,7 @@ import { poll } from '../../src/work/retry.js';
 
 const library = JSON.stringify(new URL('../../dist/index.js', import.meta.url).href);
 
-/** A child that runs `body` with `owner` joined and lives until something ends it. */
+/** Starts a child that connects to its owner as `owner`, runs `body`, and stays alive until something stops it. */
 function startChild(
   body: string,
   environment: Readonly<Record<string, string>> = {},

@@ -1,4 +1,4 @@
-// A user whom the machine does not know, with whom containers are often started.
+// Tests with a user who has no passwd entry, which is common in containers.
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-// Calls over a socket. What the keeper of a cluster makes of them is tested there.
+// Tests of RPC over a Unix socket. The cluster daemon's use of it is tested with the daemon.
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';

@@ -1,4 +1,4 @@
-// What a node dials for which address.
+// Tests of the mapping from the address that a node dials to the one it connects to.
 import { expect, it } from 'vitest';
 import { dialMapFrom, dialVariable, homeFrom, hostHere } from '../../src/net/dial.js';
 

@@ -1,4 +1,4 @@
-// Hosts in URLs and in TLS.
+// Tests of host formatting in URLs and of TLS server names.
 import { expect, it } from 'vitest';
 import { bracketed, serverIdentity, unbracketed } from '../../src/net/hosts.js';
 

@@ -1,4 +1,4 @@
-// Where HTTP may be led. Only texts are looked at: nobody is asked.
+// Tests which redirects are allowed. Only URLs are compared, and no request is sent.
 import { expect, it } from 'vitest';
 import { isAllowedRedirect } from '../../src/net/http.js';
 

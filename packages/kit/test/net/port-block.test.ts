@@ -1,4 +1,4 @@
-// Processes never share ports: one would take those that the other does not listen to at the moment.
+// Processes must never share a port block, or one could take ports that the other has not bound yet.
 import { expect, it } from 'vitest';
 import { claimPortBlock } from '../../src/net/port-block.js';
 

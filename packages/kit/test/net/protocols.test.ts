@@ -1,11 +1,14 @@
-// Connections whose first bytes come one by one, as on a slow way.
+// Tests protocol detection when the first bytes arrive one at a time, as on a slow link.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { Protocols } from '../../src/net/protocols.js';
 
-/** Sends each byte when the one before has been read; gives who took the connection, and with what. */
+/**
+ * Sends `text` one byte at a time, each after the previous one was read. Returns the detected
+ * protocol and the bytes read until then.
+ */
 async function taker(text: string): Promise<string> {
   const protocols = new Protocols(60_000, () => undefined);
   const server = createServer();

@@ -1,4 +1,5 @@
-// Requests whose lines hold raw bytes, in front of a plain Node server, in every cut into packets.
+// Tests request lines with non-ASCII bytes against an ordinary Node server, for every way of
+// splitting them into two packets.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { Server } from 'node:http';
@@ -10,7 +11,7 @@ import { takeRawLines } from '../../src/index.js';
 
 type Seen = { readonly line: string; readonly name: string | undefined; readonly body: string };
 
-/** A server that notes what it is asked, and answers with `answer`. */
+/** Creates a server that records each request and responds with `responseBody`. */
 function noting(answer = ''): { readonly server: Server; readonly seen: Seen[] } {
   const seen: Seen[] = [];
   const server = createServer((request, response) => {
@@ -27,7 +28,10 @@ function noting(answer = ''): { readonly server: Server; readonly seen: Seen[] }
   return { server, seen };
 }
 
-/** Gives the server a connection on which `parts` come, each by itself; resolves with the answers' lines. */
+/**
+ * Delivers each of `packets` separately on a new connection to the server. Resolves with the status
+ * lines of the responses.
+ */
 async function send(server: Server, parts: readonly Buffer[], answers: number): Promise<string[]> {
   let text = '';
   let onAll = (): void => undefined;

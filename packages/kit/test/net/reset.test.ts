@@ -1,4 +1,4 @@
-// Resets of real connections.
+// Tests `resetConnection` on real TCP connections.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';

@@ -1,8 +1,8 @@
-// What every Clock keeps, whoever moves it.
+// Contract tests that every `Clock` implementation must pass.
 import { describe, expect, it } from 'vitest';
 import type { Clock } from '../../src/seams/clock.js';
 
-/** A clock, and how to let time pass until a promise has settled. */
+/** A clock, and a function that lets time pass until a promise settles. */
 export type ClockUnderTest = {
   readonly clock: Clock;
   readonly until: <T>(promise: Promise<T>) => Promise<T>;
@@ -127,7 +127,7 @@ export function describeClock(name: string, make: () => ClockUnderTest): void {
   });
 }
 
-/** An abort signal that counts who listens. */
+/** An abort signal that counts its listeners. */
 export class CountingSignal {
   readonly controller = new AbortController();
   listeners = 0;

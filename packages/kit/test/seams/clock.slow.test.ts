@@ -1,4 +1,4 @@
-// Both clocks against one contract, and what only the machine's clock can show.
+// Runs the contract tests on both clocks, plus tests that need the real clock.
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-// Log lines: one JSON object each, whatever is put in.
+// Tests that every log line is one JSON object, whatever is logged.
 import { expect, it } from 'vitest';
 import { jsonLogger, pathForLog, silentLogger } from '../../src/seams/log.js';
 import type { LogLevel } from '../../src/seams/log.js';

@@ -1,9 +1,9 @@
-// Seeded randomness: the same everywhere, evenly spread, independent by label.
+// Tests that seeded streams are reproducible, evenly distributed and independent by label.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { randomPrng, seededPrng } from '../../src/seams/prng.js';
 
-/** xoshiro128** as its authors publish it, in exact integers. */
+/** The reference implementation of xoshiro128**, using bigints. */
 function reference(state: [bigint, bigint, bigint, bigint]): () => bigint {
   const word = 0xffff_ffffn;
   const rotate = (value: bigint, bits: bigint): bigint =>
@@ -21,7 +21,7 @@ function reference(state: [bigint, bigint, bigint, bigint]): () => bigint {
   };
 }
 
-/** splitmix32 in exact integers. */
+/** The first four outputs of splitmix32, using bigints. */
 function seeds(seed: bigint): bigint[] {
   const word = 0xffff_ffffn;
   return [1n, 2n, 3n, 4n].map((round) => {

@@ -1,4 +1,4 @@
-// Ports where nobody listens.
+// Tests of the helpers that find unused ports.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';

@@ -1,4 +1,4 @@
-// The clock that moves when told.
+// Tests of the fake clock.
 import { expect, it } from 'vitest';
 import { ManualClock } from '../../src/testing/manual-clock.js';
 

@@ -1,4 +1,4 @@
-// Text files as editors of all kinds save them.
+// Tests decoding of text files in the encodings that different editors use.
 import { describe, expect, it } from 'vitest';
 import { TextEncodingError, decodeText } from '../../src/text/decode-text.js';
 

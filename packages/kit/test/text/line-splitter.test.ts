@@ -1,8 +1,8 @@
-// Lines of bytes in pieces, of any length.
+// Tests splitting of chunked input into lines of any length.
 import { expect, it } from 'vitest';
 import { LineSplitter, lineBytesMax } from '../../src/text/line-splitter.js';
 
-/** That says how many bytes were looked at: `indexOf` looks at those from `from` on. */
+/** Returns a buffer whose `indexOf` reports to `onScanned` how many bytes each call scanned. */
 function countedPiece(text: string, looked: (bytes: number) => void): Buffer {
   const piece = Buffer.from(text);
   const find = piece.indexOf.bind(piece) as (value: number, from: number) => number;
@@ -39,7 +39,7 @@ it('cuts a line that is too long, and says how much is left out', () => {
   const splitter = new LineSplitter();
   const long = Buffer.from(`${'é'.repeat(lineBytesMax / 2 + 50)}\nnext\n`);
 
-  // The limit lies within a character.
+  // The limit falls in the middle of a character.
   const [first, second] = [splitter.push(Buffer.from('x')), splitter.push(long)];
 
   expect(first).toEqual([]);

@@ -1,4 +1,4 @@
-// Lines of logs for people.
+// Tests of human-readable log formatting.
 import { describe, expect, it } from 'vitest';
 import { lineParts, readableLine } from '../../src/text/log-line.js';
 

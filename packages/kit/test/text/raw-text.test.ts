@@ -25,7 +25,7 @@ it('all bytes come back, whatever they are', () => {
     const text = rawText(whole);
 
     expect(rawTextBytes(text)).toEqual(whole);
-    // Those that are text stay text.
+    // Valid UTF-8 sequences are decoded as ordinary text.
     expect(text.replace(/[\udc80-\udcff]/gu, '')).toBe(whole.toString().replaceAll('\ufffd', ''));
   }
 });

@@ -1,5 +1,5 @@
-// Certificate files: which are taken, and what is said of the others. What happens on connections
-// is tested where they are used.
+// Tests which certificate files are accepted, and the errors for the others. Behavior on
+// connections is tested in the packages that use the files.
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
@@ -25,7 +25,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const read = (path: string): string => readFileSync(path, 'utf8');
 
-/** A copy of a key that openssl has written in another way. */
+/** Uses openssl to write a copy of a key in another format, and returns its path. */
 function converted(key: string, name: string, how: readonly string[]): string {
   const out = join(folder, name);
   if (!opensslFound) return out;
@@ -59,7 +59,7 @@ function refusal(names: Partial<TlsFileNames>): string {
 }
 
 describe.runIf(opensslFound)('certificate files', () => {
-  // The rows below are made also where no test runs.
+  // The `it.each` tables below are evaluated even when the suite is skipped.
   const nothing = { cert: file('nothing', ''), key: file('nothing', '') };
   const ca = opensslFound ? makeAuthority(folder) : { ...nothing, issue: () => nothing };
   const pair = ca.issue('one');
@@ -211,7 +211,7 @@ describe.runIf(opensslFound)('certificate files', () => {
 
   it.each([
     ['go away', () => undefined],
-    // ELOOP, which no look at the file alone survives.
+    // The symlink loop makes even `stat` fail, with ELOOP.
     ['become unreadable', (path: string) => symlinkSync(path, path)],
   ])('that %s are reported once, and their content goes on', async (what, spoil) => {
     const clock = new ManualClock();

@@ -1,4 +1,5 @@
-// Which certificates are trusted, by environment. Contents are marks: nothing here parses them.
+// Tests which certificates are trusted for each environment. The contents are placeholders, because
+// nothing here parses them.
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,7 +20,7 @@ function folder(files: Readonly<Record<string, string>>): string {
   return path;
 }
 
-/** What is trusted beyond the system's bundle (one long text) and Node's list. */
+/** Returns the trusted certificates other than the system's bundle (one long text) and Node's built-in list. */
 function own(environment: Readonly<Record<string, string>>): string[] {
   const roots = new Set(rootCertificates);
   const found = trustedCertificates(environment).filter((text) => !roots.has(text));

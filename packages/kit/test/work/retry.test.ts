@@ -1,4 +1,4 @@
-// Back-off and bounded waiting.
+// Tests of `backoff` and `poll`.
 import { describe, expect, it } from 'vitest';
 import { seededPrng } from '../../src/seams/prng.js';
 import { ManualClock } from '../../src/testing/manual-clock.js';

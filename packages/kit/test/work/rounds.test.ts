@@ -62,7 +62,10 @@ it('come sooner after one that failed, where that is asked for', async () => {
 });
 
 describe('with a rest', () => {
-  /** When rounds of that length begin that news wakes at these times. */
+  /**
+   * Returns the start times of rounds that take `durationMs` each, when `wake` is called at the
+   * times in `wakeAtMs`.
+   */
   const beginnings = async (options: {
     readonly lengthMs: number;
     readonly newsMs: readonly number[];

@@ -51,7 +51,7 @@ class Circle<Job> {
     return this.#jobs.shift();
   }
 
-  /** The last job of the largest circle; among equals of the one that `asker` is in. */
+  /** The last job of the largest circle; among equals of the one that `requester` is in. */
   giveUp([own = '', ...rest]: Asker): Job | undefined {
     this.size -= 1;
     let largest = own;

@@ -46,7 +46,7 @@ export class Passwords {
   }
 
   /**
-   * `stored` is the user's hash, undefined when there is no such user: that takes as long. `address`
+   * `storedHash` is the user's hash, undefined when there is no such user: that takes as long. `address`
    * is the client's: who floods from one keeps nobody out who comes from another.
    */
   async verify(

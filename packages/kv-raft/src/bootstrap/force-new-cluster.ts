@@ -41,7 +41,7 @@ export async function forceNewCluster(
 /**
  * The state of a cluster of one, and the entries that make it so. Every entry of the log counts:
  * etcd drops those that it does not know to be committed, but the index that says so is written
- * behind the answer to the client, so an acknowledged write may be among them. `announced`: members
+ * behind the answer to the client, so an acknowledged write may be among them. `snapshotMemberIds`: members
  * that the snapshot knows beside its voters.
  */
 export function standalone(

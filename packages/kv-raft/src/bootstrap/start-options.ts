@@ -21,6 +21,6 @@ export type StartOptions = ServerContext & {
   readonly onRunning?: ((stop: Stop) => void) | undefined;
   /** The process has to end: the disk failed, or the log contradicts itself. */
   readonly onFatal: (error: unknown) => void;
-  /** This member was removed from the cluster. Its data is in `folders`, which the start chose. */
+  /** This member was removed from the cluster. Its data is in `dirs`, which the start chose. */
   readonly onRemoved: (folders: MemberFolders) => void;
 };

@@ -26,7 +26,7 @@ export type Claim = {
   release(): void;
 };
 
-/** Claims `folder` until `release` or the end of the process; rejects with E_DATA_DIR_LOCKED. */
+/** Claims `dir` until `release` or the end of the process; rejects with E_DATA_DIR_LOCKED. */
 export async function claimFolder(prefix: string, options: ClaimOptions): Promise<Claim> {
   const sign = await showLife(prefix, options);
   const claim = join(options.folder, `${prefix}.holder`);

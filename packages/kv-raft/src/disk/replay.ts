@@ -214,7 +214,7 @@ function applyRecord(record: WalRecord, state: State): number {
   return segmentBytes;
 }
 
-/** The offset of a whole record from `begin` on with a later sequence, which no torn write can have left. */
+/** The offset of a whole record from `start` on with a later sequence, which no torn write can have left. */
 function findLaterRecord(bytes: Buffer, begin: number, sequence: number): number | undefined {
   for (let offset = begin; offset + recordHeadBytes < bytes.length; offset += 1) {
     // A quick look before the checksum: can this sequence stand here?

@@ -113,7 +113,7 @@ export function isRequest(data: Uint8Array): boolean {
   }
 }
 
-/** The path that an entry's data set, where it is below `folder`. Decodes nothing else. */
+/** The path that an entry's data set, where it is below `dir`. Decodes nothing else. */
 export function pathSetBelow(data: Uint8Array, folder: string): string | undefined {
   const begin = headBytes + 21;
   if (data[0] !== setKind) return undefined;

@@ -20,7 +20,7 @@ import { join } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 
-/** Shown until `end`, or until the process is gone. */
+/** Shown until `close`, or until the process is gone. */
 export type Sign = {
   readonly name: string;
   /** It is touched again and again: a process that stands still for long counts as gone. */
@@ -126,7 +126,7 @@ function beatOf(path: string): number | undefined {
 
 type Address = { readonly path: string; close(): void };
 
-/** A way to a file in `folder` that is short enough for a socket. */
+/** A way to a file in `dir` that is short enough for a socket. */
 function addressIn(folder: string, name: string): Address {
   const path = join(folder, name);
   if (Buffer.byteLength(path) <= socketPathBytesMax) return { path, close: () => undefined };

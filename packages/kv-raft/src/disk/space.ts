@@ -34,7 +34,7 @@ export class Space {
   }
 
   /**
-   * Does `act` when there is space for it. It is done from its beginning again, so nothing is believed
+   * Does `write` when there is space for it. It is done from its beginning again, so nothing is believed
    * of an attempt that failed. Rejects with what else goes wrong, and with NoSpaceError.
    */
   async need<T>(patience: Patience, act: () => Promise<T>): Promise<T> {

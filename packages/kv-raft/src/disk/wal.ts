@@ -127,7 +127,7 @@ export class Wal {
   }
 
   /**
-   * Removes segments that hold nothing at or above `index`, keeping at least `keep` of them. A crash may bring
+   * Removes segments that hold nothing at or above `index`, keeping at least `keepCount` of them. A crash may bring
    * them back: then they go the next time.
    */
   async dropBefore(index: number, keep: number): Promise<void> {

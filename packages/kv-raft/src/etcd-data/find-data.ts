@@ -36,7 +36,7 @@ const pageBytes = 4096;
 const startBytes = 512;
 const mebibyte = 1024 * 1024;
 
-/** Gives what `readInitialData` takes. `work` is an empty folder, for as long as that reads. Rejects with EtcdDataError. */
+/** Gives what `readInitialData` takes. `workDir` is an empty folder, for as long as that reads. Rejects with EtcdDataError. */
 export async function findData(path: string, work: string): Promise<string> {
   try {
     return statSync(path).isDirectory() ? findFolder(path, work) : await findSnapshot(path, work);

@@ -21,7 +21,7 @@ export type EtcdFiles = {
   readonly hasV2Users: boolean;
 };
 
-/** `from`: as `readInitialData` takes it. `folder` is there. */
+/** `from`: as `readInitialData` takes it. `dir` is there. */
 export async function writeForEtcd(
   from: string,
   folder: string,

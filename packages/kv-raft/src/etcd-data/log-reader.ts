@@ -48,7 +48,7 @@ const lengthBytes = 8;
 const sectorBytes = 512;
 const nothing = Buffer.alloc(0);
 
-/** Reads the entries behind `after`. Throws EtcdDataError on damage. */
+/** Reads the entries behind `afterIndex`. Throws EtcdDataError on damage. */
 export async function readEtcdLog(folder: string, after: number): Promise<EtcdLog> {
   const segments = await segmentsFrom(folder, after);
   const state: State = {
@@ -97,7 +97,7 @@ export async function readEtcdLog(folder: string, after: number): Promise<EtcdLo
 export const advice =
   '. Nothing was changed. Use the data directory of another member, or a backup';
 
-/** The segments that hold what comes behind `after`. */
+/** The segments that hold what comes behind `afterIndex`. */
 async function segmentsFrom(folder: string, after: number): Promise<readonly Segment[]> {
   const all = (await readdir(folder)).sort().flatMap((name) => {
     const parsed = parseSegmentName(name);

@@ -92,7 +92,7 @@ export function whyUnsafe(
 }
 
 /**
- * etcd's --strict-reconfig-check, second part: those that are connected to `self` must remain a majority. `heldMs`
+ * etcd's --strict-reconfig-check, second part: those that are connected to `self` must remain a majority. `uptimeMs`
  * tells for how long another member has been, or undefined.
  */
 export function whyUnhealthy(

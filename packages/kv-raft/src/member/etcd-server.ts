@@ -274,7 +274,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
 
   /**
    * Hands leadership over if this member has it, so that the cluster goes on without an election
-   * time-out. Resolves when another member leads or `withinMs` are over.
+   * time-out. Resolves when another member leads or `timeoutMs` are over.
    */
   async handOver(withinMs: number): Promise<void> {
     this.#stopping = true;

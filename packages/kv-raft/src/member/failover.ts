@@ -19,7 +19,7 @@ export interface FailoverRules {
   /** The connection to the leader has ended. */
   leaderUnreachable(): void;
   /**
-   * A leader did not append a request; `wasHere`: this member leads. True: the request waits for the next
+   * A leader did not append a request; `isLocal`: this member leads. True: the request waits for the next
    * tick, and goes to whoever leads then.
    */
   asksAgain(sequence: number, wasHere: boolean): boolean;

@@ -22,7 +22,7 @@ export type ProposerOptions = {
    * themselves.
    */
   readonly handsOn: boolean;
-  /** A request was not appended; `wasHere`: by this member, which leads. True: it waits to be asked again. */
+  /** A request was not appended; `isLocal`: by this member, which leads. True: it waits to be asked again. */
   readonly asksAgain: (sequence: number, wasHere: boolean) => boolean;
 };
 
@@ -147,7 +147,7 @@ export class Proposer {
     if (commands.length > 0) transport.sendHost(leader, { kind: 'propose', commands });
   }
 
-  /** Gives commands to the core. Without `arrived` they are of this member's own clients. */
+  /** Gives commands to the core. Without `received` they are of this member's own clients. */
   #append(commands: readonly Uint8Array[], arrived?: Arrived): void {
     const { core, gate, transport } = this.#options;
     const asker = arrived?.from;

@@ -27,7 +27,7 @@ export interface Reads {
   fail(round: number): void;
   /** The applied index moved on. */
   applied(): void;
-  /** Asks overdue rounds again and ends reads whose time is over; `causeOf` tells why by when one began. */
+  /** Asks overdue rounds again and ends reads whose time is over; `classifyTimeout` tells why by when one began. */
   expire(causeOf: (startedAt: number) => RequestFailure): void;
   failAll(failure: RequestFailure): void;
 }

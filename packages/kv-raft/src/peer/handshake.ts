@@ -110,7 +110,7 @@ function open(
   return { socket, upEvent: 'secureConnect' };
 }
 
-/** `differenceOf` judges the clock of who answers, which was read between hello and now. */
+/** `measureClockDifference` judges the clock of who answers, which was read between hello and now. */
 function readAnswer(
   socket: Socket,
   levelMin: number,

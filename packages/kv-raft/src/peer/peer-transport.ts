@@ -45,7 +45,7 @@ const firstBytesMs = 10_000;
 const helloTimeoutMs = 500;
 /** Connections under ids that are no member's as far as this member knows: it may lag behind. */
 const strangersMax = 32;
-/** Of `ownDescriptors`: members and strangers, the others have yet to say who they are. */
+/** Of `reservedDescriptors`: members and strangers, the others have yet to say who they are. */
 const connectionsMax = 100;
 
 export type PeerTransportOptions = {

@@ -103,7 +103,7 @@ async function operationsOfWholeRun(): Promise<number> {
   return disk.operations.length;
 }
 
-/** Stops at operation `number`; gives what the script had come to. */
+/** Stops at operation `operation`; gives what the script had come to. */
 async function stopped(number: number): Promise<{ disk: MemoryDisk; run: Run }> {
   const disk = new MemoryDisk();
   const run: Run = { asked: [], acknowledged: 0 };

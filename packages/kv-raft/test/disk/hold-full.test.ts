@@ -19,7 +19,7 @@ import { options } from '../support/members.js';
 import { replace } from '../support/replace.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
-/** Until the test ends `folder` has room for so many files. */
+/** Until the test ends `dir` has room for so many files. */
 function limit(folder: string): { filesMax: number } {
   const disk = { filesMax: readdirSync(folder, { recursive: true }).length };
   const needFile = (): void => {

@@ -14,7 +14,7 @@ import { memberEntry } from '../support/entries.js';
 import { cluster, takesChanges } from '../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../support/test-cluster.js';
 
-/** Members of `old` are as releases without the v3 API. */
+/** Members of `oldMembers` are as releases without the v3 API. */
 function mixed(old: Set<NodeId>, options = {}): TestCluster {
   const makeV3 = (id: NodeId): Counter | undefined => (old.has(id) ? undefined : new Counter());
   return cluster(['a1', 'b2', 'c3'], { makeV3, ...options });

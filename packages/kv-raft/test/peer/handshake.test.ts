@@ -93,7 +93,7 @@ describe('a peer that dials', () => {
 describe('the clock of a peer that is dialled', () => {
   const warning = 'the clocks of two members differ: keys may expire early or late';
 
-  /** Answers a hello `lateMs` after it, by a clock that is read when half of that time is over. */
+  /** Answers a hello `delayMs` after it, by a clock that is read when half of that time is over. */
   async function warnings(options: { lateMs: number; offMs: number }): Promise<readonly unknown[]> {
     const { lateMs, offMs } = options;
     const clock = new ManualClock({ wallTime: Date.parse('2026-01-01T00:00:00Z') });

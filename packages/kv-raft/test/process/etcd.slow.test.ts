@@ -1,4 +1,4 @@
-// `etcd` as a process: one, whose settings are in a file, serves all cases.
+// `spawnEtcd` as a process: one, whose settings are in a file, serves all cases.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '@corral/kit/testing';

@@ -84,7 +84,7 @@ async function untilRefused(client: V3Client): Promise<void> {
   });
 }
 
-/** Through both APIs; `gone` is the member that does not run. */
+/** Through both APIs; `stopped` is the member that does not run. */
 async function tell([a, b, gone]: readonly ClusterMember[], client: V3Client) {
   const members = await membersOf(a!.url);
   const idOf = ({ name }: ClusterMember): string => members.find((one) => one.name === name)!.id;

@@ -15,7 +15,7 @@ const run = promisify(execFile);
 const cluster = sharedCluster('--enable-v3');
 const { plan, processes } = cluster;
 
-/** What it prints; `at` are the members that it knows. */
+/** What it prints; `members` are the members that it knows. */
 async function etcdctl(at: readonly ClusterMember[], ...words: string[]): Promise<string> {
   const endpoints = at.map(({ url }) => url).join(',');
   const env = cleanEnvironment({ ETCDCTL_API: '3' });

@@ -6,7 +6,7 @@ import type { Sequence, Step } from './sequence.js';
 /** UPDATE_GOLDENS=1 records: what is marked from ours, all else from etcd where it is installed. */
 export const recording = process.env['UPDATE_GOLDENS'] === '1';
 
-/** Takes the answers of the chosen steps from `told`; the others stay as they are in the file. */
+/** Takes the answers of the chosen steps from `actual`; the others stay as they are in the file. */
 export function record(
   path: string,
   told: readonly Sequence[],

@@ -14,7 +14,7 @@ export type FakeHttp = AsyncDisposable & {
   readonly asked: string[];
 };
 
-/** `answer` gets the request as it stands in `asked`; undefined = no answer, ever. */
+/** `respond` gets the request as it stands in `asked`; undefined = no answer, ever. */
 export async function fakeHttp(
   answer: (asked: string) => FakeAnswer | undefined,
 ): Promise<FakeHttp> {

@@ -28,7 +28,7 @@ export function withoutSockets(): void {
   });
 }
 
-/** What becomes of `work` as time passes; `meanwhile` comes every quarter of a second of it. */
+/** What becomes of `work` as time passes; `onStep` comes every quarter of a second of it. */
 export async function passing<T>(
   clock: ManualClock,
   work: Promise<T>,

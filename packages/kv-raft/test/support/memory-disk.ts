@@ -49,7 +49,7 @@ export class MemoryDisk implements DiskFs {
     this.#root = root;
   }
 
-  /** Lets everything up to operation `number` happen (counting from 1) and nothing after it. */
+  /** Lets everything up to operation `operationNumber` happen (counting from 1) and nothing after it. */
   stopAt(number: number): void {
     let seen = 0;
     this.intercept = () => {

@@ -60,7 +60,7 @@ export class MemoryNetwork {
     return this.#stalled.has(id);
   }
 
-  /** Calls `arrive` when the message gets there. */
+  /** Calls `deliver` when the message gets there. */
   carry(from: NodeId, to: NodeId, arrive: () => void): void {
     if (this.#stalled.has(from) || this.#stalled.has(to)) this.#late.push(arrive);
     else setImmediate(arrive);

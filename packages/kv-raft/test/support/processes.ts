@@ -60,7 +60,7 @@ export class Machines {
     return `http://${ownNetwork}.${this.#names.indexOf(name) + 1}:2379`;
   }
 
-  /** Starts a member; `inject` are the arguments of strace that make its disk fail. */
+  /** Starts a member; `straceArgs` are the arguments of strace that make its disk fail. */
   start(name: string, inject: readonly string[] = []): Machine {
     const peer = (one: string): string => this.clientUrl(one).replace(/2379$/, '2380');
     const flags = {

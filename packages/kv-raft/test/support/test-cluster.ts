@@ -34,7 +34,7 @@ export function set(key: string, value = 'x'): Command {
   return { kind: 'set', path, value, dir: false, expiration: undefined, refresh: false };
 }
 
-/** Asks the event loop to come round `times` times. */
+/** Asks the event loop to come round `iterations` times. */
 export async function turns(times = 40): Promise<void> {
   for (let i = 0; i < times; i += 1) await new Promise((resolve) => setImmediate(resolve));
 }
@@ -112,7 +112,7 @@ export class TestCluster {
     for (const id of [...this.members.keys()]) await this.kill(id);
   }
 
-  /** Lets time pass until `found` gives something; fails after ten seconds of the clock. */
+  /** Lets time pass until `probe` gives something; fails after ten seconds of the clock. */
   async until<T>(what: string, found: () => T | undefined): Promise<T> {
     for (let waited = 0; waited < 10_000; waited += tickMs / 2) {
       const result = found();

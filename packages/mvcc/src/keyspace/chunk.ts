@@ -121,7 +121,7 @@ export class Chunk {
   }
 
   /**
-   * Deletes all keys, of which none hangs on a lease, or is as another sweep left it. `written` and `superseded` are
+   * Deletes all keys, of which none hangs on a lease, or is as another sweep left it. `writtenBytes` and `supersededBytes` are
    * bytes.
    */
   sweep(revision: number): {

@@ -39,7 +39,7 @@ export class KeyIndex {
     return this.#find(key) ? this.#chunks[this.#at]?.versionAt(this.#place) : undefined;
   }
 
-  /** `before` is what `get` gives for the key. */
+  /** `previous` is what `get` gives for the key. */
   set(version: Version, before: Version | undefined): void {
     if (version.key !== this.#sought) this.#find(version.key);
     if (before === undefined) this.#insert(version);

@@ -61,7 +61,7 @@ export class Keyspace {
 
   /**
    * Another keyspace with this content, for a change that takes long: what is done there is not seen here until
-   * `become`. Leases alone are the same for both. Nothing else may change this one meanwhile.
+   * `commitCopy`. Leases alone are the same for both. Nothing else may change this one meanwhile.
    */
   copy(): Keyspace {
     const copy = new Keyspace(this.#compactRevision);

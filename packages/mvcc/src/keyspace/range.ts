@@ -1,5 +1,5 @@
 // Reads a range at a revision: find and filter, sort, cut, in this order. A long range is read in parts while
-// others write; `newest` is the revision that was the newest one when the reading began.
+// others write; `currentRevision` is the revision that was the newest one when the reading began.
 import { keyRange } from '../requests/key-range.js';
 import type { Keyspace } from './keyspace.js';
 import { Pace, finished, stepsMaxByDefault } from './pace.js';

@@ -108,7 +108,7 @@ export function refusalOfRevision(revisions: Revisions, revision: number): MvccE
   return revision !== 0 && revision < revisions.compactRevision ? 'compacted' : undefined;
 }
 
-/** Operations and the keys that they may meet, as far as `most`. */
+/** Operations and the keys that they may meet, as far as `workMax`. */
 export function workOf(keyspace: Keyspace, plan: Plan, most: number): number {
   let work = 0;
   for (const { operation, nested } of plan.steps) {

@@ -14,7 +14,7 @@ export class Watched {
   #next: number;
   #isOver = false;
 
-  /** `onTold` may do what a server does when its socket is full. */
+  /** `onDelivered` may do what a server does when its socket is full. */
   constructor(store: MvccStore, model: NaiveStore, options: WatchOptions, onTold: () => void) {
     this.#store = store;
     this.#model = model;

@@ -23,7 +23,7 @@ export class Client {
     this.socket.write(head + body, 'latin1');
   }
 
-  /** Resolves with all that has come when `end` is there; what came before is forgotten. */
+  /** Resolves with all that has come when `pattern` is there; what came before is forgotten. */
   async heard(end: string | RegExp): Promise<string> {
     await until(() => (typeof end === 'string' ? this.text.includes(end) : end.test(this.text)));
     const { text } = this;

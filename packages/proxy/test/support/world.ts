@@ -35,7 +35,7 @@ type Behaviour = (response: ServerResponse, seen: Seen) => void;
 type Probed = () => string | undefined;
 const withoutProbe: Probed = () => 'HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n';
 
-/** Probes come on connections of their own, which `act` does not get and which are not counted. */
+/** Probes come on connections of their own, which `onConnection` does not get and which are not counted. */
 async function watched(
   act: (socket: Socket) => void,
   seen: Seen[],

@@ -32,7 +32,7 @@ export class MembersJudge {
     return this.#committed.findLast(({ from }) => from <= index) ?? { voters: [], learners: [] };
   }
 
-  /** The voters, one after the other, while the commit index went on from `before` to `index`. */
+  /** The voters, one after the other, while the commit index went on from `previousCommit` to `index`. */
   votersBetween(before: number, index: number): readonly (readonly NodeId[])[] {
     const since = this.#committed.filter(({ from }) => from > before && from < index);
     return [this.at(before), ...since].map(({ voters }) => voters);

@@ -108,7 +108,7 @@ export class Bench {
     return this.settle();
   }
 
-  /** Ticks until `done`, at the most `limit` times; gives the number of ticks. */
+  /** Ticks until `isDone`, at the most `limit` times; gives the number of ticks. */
   tickUntil(done: () => boolean, limit = 100): number {
     for (let ticks = 0; ticks <= limit; ticks += 1) {
       if (done()) return ticks;

@@ -6,7 +6,7 @@ import type { OptionValues } from '../options/option-values.js';
 export type KindOptions = {
   readonly unit: Unit;
   readonly values: OptionValues;
-  /** Fills in %-specifiers; `where` is what an error names. */
+  /** Fills in %-specifiers; `location` is what an error names. */
   readonly expand: (text: string, where?: string) => string;
   readonly onIgnored: (warning: string) => void;
 };

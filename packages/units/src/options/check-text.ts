@@ -39,7 +39,7 @@ export type UnitFlaw = {
 /** A text with more of them is no unit, and each one costs a search. */
 const flawsMax = 20;
 
-/** `isWhole` is false for drop-ins, and for a unit that has some: the rest may stand there. */
+/** `isComplete` is false for drop-ins, and for a unit that has some: the rest may stand there. */
 export function checkUnitText(name: string, text: string, isWhole: boolean): readonly UnitFlaw[] {
   const flaws: UnitFlaw[] = [];
   let assignments: readonly Assignment[];

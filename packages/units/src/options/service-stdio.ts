@@ -33,7 +33,7 @@ export function readStdio(values: OptionValues): ServiceStdio {
   return { input: from, output, errors: errors === 'inherit' ? output : errors };
 }
 
-/** `place` is where a path lies on this machine. */
+/** `toHostPath` is where a path lies on this machine. */
 export function stdioFiles(stdio: ServiceStdio, place: (path: string) => string): StdioFiles {
   const file = (output: Output): OutputFile | undefined => {
     if (output === 'log') return undefined;

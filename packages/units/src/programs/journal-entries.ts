@@ -11,7 +11,7 @@ export type Entry = {
   readonly message: string;
 };
 
-/** `before` is the time of the line before them. */
+/** `previousTime` is the time of the line before them. */
 export function entriesOf(
   unit: string,
   lines: readonly string[],

@@ -24,7 +24,7 @@ export class JournalReader {
     this.#next = from;
   }
 
-  /** What has come since the last time; with `isLast` also a line without an end. `now` is for lines without a time. */
+  /** What has come since the last time; with `isFinalRead` also a line without an end. `now` is for lines without a time. */
   async *read(now: number, isLast = false): AsyncGenerator<readonly Entry[], void, undefined> {
     for (;;) {
       const { from, bytes, size } = await this.#logs.read(this.#unit, this.#next);

@@ -87,7 +87,7 @@ function isPattern(word: string): boolean {
   return /[*?[]/.test(word);
 }
 
-/** The names that are given, and those in `known` that a pattern means. */
+/** The names that are given, and those in `knownNames` that a pattern means. */
 export function expandNames(words: readonly string[], known: readonly string[]): readonly string[] {
   const names = words.map(unitNameOf).flatMap((name) => {
     if (!isPattern(name)) return [name];

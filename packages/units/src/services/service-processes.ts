@@ -132,7 +132,7 @@ export class ServiceProcesses {
 
   /**
    * Ends the groups as KillMode says, and does not return before they are gone; calls back when it sends
-   * SIGKILL, which is `isLate` when their time is over. False where something is left.
+   * SIGKILL, which is `isTimedOut` when their time is over. False where something is left.
    */
   async end(onKill: (isLate: boolean) => void = () => undefined): Promise<boolean> {
     const { killMode, killSignal, sendSigkill, sendSighup, timeoutStopMs } = this.#service;

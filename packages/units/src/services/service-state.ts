@@ -25,7 +25,7 @@ type Change = {
   readonly isDone?: boolean;
 };
 
-/** `isNews`: the word that `corral status` has for it is another one, too. */
+/** `isSummaryChanged`: the word that `corral status` has for it is another one, too. */
 export type OnServiceChange = (isNews: boolean) => void;
 
 export class ServiceState {

@@ -75,7 +75,7 @@ export function needs({ Requires, BindsTo }: Relations): readonly string[] {
 }
 
 /**
- * Why a unit that needs `other` cannot start; `result` is that of the other's job, as far as it has ended.
+ * Why a unit that needs `dependency` cannot start; `result` is that of the other's job, as far as it has ended.
  * Without an order between the two only what can be told at once counts.
  */
 export function unmetNeed(

@@ -54,7 +54,7 @@ export class StartTransaction {
   }
 
   /**
-   * Queues the units with what they pull in; those in `listed` one after another. Gives the jobs: none for
+   * Queues the units with what they pull in; those in `sequential` one after another. Gives the jobs: none for
    * what is up.
    */
   queue(names: readonly string[], listed: readonly string[] = []): Jobs {

@@ -23,7 +23,7 @@ export type Others = {
   readonly isThere: (name: string) => boolean;
 };
 
-/** `found` is what `inspectOn` gives for the unit. */
+/** `found` is what `inspectNodeUnit` gives for the unit. */
 export function judgeStart(
   node: NodeUnits,
   name: string,

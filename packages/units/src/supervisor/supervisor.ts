@@ -284,7 +284,7 @@ export class Supervisor {
     });
   }
 
-  /** Units that need each other stop once; `seen` gets the names of all. */
+  /** Units that need each other stop once; `visited` gets the names of all. */
   async #stopWith(name: string, seen: Set<string>): Promise<void> {
     seen.add(name);
     for (const other of this.#units.stoppedWith(name)) {

@@ -52,7 +52,7 @@ export class UnitTable {
     return this.#toldWith(name, ['ReloadPropagatedFrom'], 'PropagatesReloadTo');
   }
 
-  /** They name this one in `options`, or it names them in `own`. */
+  /** They name this one in `options`, or it names them in `forwardOption`. */
   #toldWith(name: string, options: readonly Relation[], own: Relation): readonly string[] {
     const named = this.started.get(name)?.relations[own] ?? [];
     const others = named.filter((other) => this.isUp(other));

@@ -33,7 +33,7 @@ ActiveExitTimestamp=
 InactiveEnterTimestamp=
 `;
 
-/** `answers` are by the beginning of a command line; the rest succeeds. */
+/** `results` are by the beginning of a command line; the rest succeeds. */
 function answering(answers: Readonly<Record<string, Finished>>) {
   const ran: string[] = [];
   const units = systemctlUnits((program, words) => {

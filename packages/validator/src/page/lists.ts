@@ -2,7 +2,7 @@
 import type { AnswerFinding, PlannedStep } from '../answer.js';
 import { placeOf } from './report.js';
 
-/** `onChoose` leads to the place. */
+/** `onSelect` leads to the place. */
 export function findingItem(finding: AnswerFinding, onChoose: () => void): HTMLElement {
   const { severity, message, hint } = finding;
   const item = document.createElement('li');

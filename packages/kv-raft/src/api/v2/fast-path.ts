@@ -59,7 +59,7 @@ export class FastPath {
   }
 
   /**
-   * Serves a connection, of which `firstBytes` were read, until something comes that `leave` has to take over,
+   * Serves a connection, of which `firstBytes` were read, until something comes that `fallback` has to take over,
    * with what was read of it.
    */
   take(socket: Socket, leave: Leave, firstBytes?: Buffer): void {
@@ -250,7 +250,7 @@ class Conversation {
     return this.#isOver || this.#path.answerer?.isDraining === true;
   }
 
-  /** An answer is written; `isRead`: the system has taken all of it. */
+  /** An answer is written; `isFlushed`: the system has taken all of it. */
   #goOn(isRead: boolean, isLast: boolean): void {
     const socket = this.#socket;
     if (isLast) {

@@ -57,7 +57,7 @@ export class HttpMetrics {
     else this.#durations.add(durationMs, `method="${method}"`);
   }
 
-  /** All that the member tells of itself, and `more` lines. */
+  /** All that the member tells of itself, and `extraLines` lines. */
   async render(backend: Backend, more: readonly string[] = []): Promise<string> {
     const { server, cluster } = backend.versions;
     const about = [

@@ -38,7 +38,7 @@ export class LongAnswers {
     return this.#open.size;
   }
 
-  /** Keeps the moment of a listing, of which `first` is told. Undefined: there are too many. */
+  /** Keeps the moment of a listing, of which `firstChunk` is told. Undefined: there are too many. */
   hold(listing: Listing, text: ListingText, first: string): LongAnswer | undefined {
     if (this.#open.size >= answersMax) this.#makeRoom();
     if (this.#open.size >= answersMax) return undefined;

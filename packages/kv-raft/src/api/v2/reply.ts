@@ -162,7 +162,7 @@ export function failedAnswer(): Answer {
   return { status: 500, headers: plainHeaders(), body: 'Internal Server Error\n' };
 }
 
-/** 405; `more` are further headers as a flat list. */
+/** 405; `extraHeaders` are further headers as a flat list. */
 export function sendMethodNotAllowed(
   response: ServerResponse,
   allowed: string | undefined,

@@ -16,7 +16,7 @@ export interface WatchReader {
   destroy(): void;
   /** What has been written and not read. */
   readonly backlogBytes: number;
-  /** Calls `tell`, maybe more than once, when nobody reads any more or will ever say more. */
+  /** Calls `callback`, maybe more than once, when nobody reads any more or will ever say more. */
   onGone(tell: () => void): void;
 }
 

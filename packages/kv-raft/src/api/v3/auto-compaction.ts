@@ -15,7 +15,7 @@ const revisionLookMs = 300_000;
 interface Schedule {
   readonly lookMs: number;
   look(newest: number, mayCompact: boolean): number | undefined;
-  /** All below the revision that `look` gave is gone. */
+  /** All below the revision that `check` gave is gone. */
   done(): void;
 }
 

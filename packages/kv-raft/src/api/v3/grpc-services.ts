@@ -22,7 +22,7 @@ export type ServiceParts = {
   readonly onError: (error: unknown, path: string) => void;
 };
 
-/** `own` are those that come without a message of etcd. */
+/** `extraServices` are those that come without a message of etcd. */
 export function grpcServices(parts: ServiceParts, own: Services): Services {
   const services = new Map<string, Method>(own);
   for (const [name, call] of Object.entries(parts.calls.unary) as Named<AnyUnary>) {
@@ -101,7 +101,7 @@ function streamMethod(
   };
 }
 
-/** `words` are those of etcd in front of the reason, which differ between calls and streams. */
+/** `errorPrefix` are those of etcd in front of the reason, which differ between calls and streams. */
 function decoded(request: AnyRpc['request'], bytes: Buffer, words: string): object {
   try {
     return request.decode(bytes);

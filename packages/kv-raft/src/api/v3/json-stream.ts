@@ -12,7 +12,7 @@ export class JsonStream implements Client<object> {
   readonly #failureOf: (error: unknown) => Failure;
   readonly #outbox: Outbox<object>;
 
-  /** `goOn` hears when the client takes messages again. */
+  /** `resume` hears when the client takes messages again. */
   constructor(
     response: ServerResponse,
     type: MessageType<object>,

@@ -9,8 +9,8 @@ export class Outbox<Message> {
   #end: (() => void) | undefined;
 
   /**
-   * `put` sends a message and gives false when the next one is to wait; a promise settles when the message is
-   * out. `onFree` hears when messages may come again, unless `put` has said false.
+   * `write` sends a message and gives false when the next one is to wait; a promise settles when the message is
+   * out. `onReady` hears when messages may come again, unless `write` has said false.
    */
   constructor(
     put: (message: Message) => boolean | Promise<boolean>,

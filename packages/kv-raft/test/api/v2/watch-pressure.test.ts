@@ -33,7 +33,7 @@ function snapshotOf(store: Store): Uint8Array[] {
 /** More than the last event has. */
 const endMax = 20_000;
 
-/** Starts a watch and gives the pieces (HTTP chunks) of its answer until it has seen `last`. */
+/** Starts a watch and gives the pieces (HTTP chunks) of its answer until it has seen `lastText`. */
 async function pieces(url: string, path: string, act: () => void, last: string): Promise<string[]> {
   const { hostname, port } = new URL(url);
   const socket = connect({ host: hostname, port: Number(port) });

@@ -173,7 +173,7 @@ describe('a lease', () => {
 });
 
 describe("a renewal, with etcd's failover", () => {
-  /** Renews at `by` when `lose` has taken the leader away; gives the outcome, and when it came. */
+  /** Renews at `by` when `disruptLeader` has taken the leader away; gives the outcome, and when it came. */
   async function renewedWithout(
     lose: (leasing: LeasingCluster, leader: string) => unknown,
     by: 'follower' | 'leader',

@@ -21,7 +21,7 @@ export interface Client<Response> {
   fail(error: unknown): void;
 }
 
-/** A stream under way. Only `take` may throw. */
+/** A stream under way. Only `receive` may throw. */
 export interface OpenStream<Request> {
   take(request: Request): void;
   /** The client takes messages again. */

@@ -35,7 +35,7 @@ export const commandType = {
   roleRevokePermission: 22,
 } as const;
 
-/** The command as `asker` sends it: the length of a RequestHeader, that header, the type, the command. */
+/** The command as `requester` sends it: the length of a RequestHeader, that header, the type, the command. */
 export function asked({ name, revision }: Asker, { type, bytes }: V3Command): V3Command {
   const header = requestHeader.encode({ username: name, authRevision: revision });
   const numbers = Buffer.alloc(4);

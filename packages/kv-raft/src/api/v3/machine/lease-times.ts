@@ -26,7 +26,7 @@ export class LeaseTimes {
     for (const { id, grantedTtl } of leases) this.granted(id, grantedTtl);
   }
 
-  /** Another leader is there since `agoMs`: what was granted before has all its time from then on, and `moreMs`. */
+  /** Another leader is there since `leaderAgeMs`: what was granted before has all its time from then on, and `extraMs`. */
   promoted(leases: readonly Lease[], agoMs: number, moreMs: number): void {
     const since = this.#clock.now() - agoMs;
     for (const { id, grantedTtl } of leases) {

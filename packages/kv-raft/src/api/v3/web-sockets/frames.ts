@@ -114,7 +114,7 @@ export class FrameReader {
   }
 }
 
-/** In place. `at`: how many bytes of the payload came before. */
+/** In place. `payloadOffset`: how many bytes of the payload came before. */
 function unmask(bytes: Buffer, mask: Buffer, at: number): Buffer {
   for (let i = 0; i < bytes.length; i += 1) {
     bytes[i] = (bytes[i] as number) ^ (mask[(at + i) % maskBytes] as number);

@@ -19,7 +19,7 @@ const protocolError = 1002;
 const goodReasons = new Set([1000, 1001, 1002, 1003, 1007, 1008, 1009, 1010, 1011, 1012, 1013]);
 
 /**
- * Agrees to a WebSocket, and has `call` answer what comes by it, or refuses it. `takesOne`: the call has one request,
+ * Agrees to a WebSocket, and has `handler` answer what comes by it, or refuses it. `isSingleRequest`: the call has one request,
  * and begins when that is whole.
  */
 export function serveWebSocket(

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { databaseOf } from '../../../../src/api/v3/machine/snapshot-file.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 
-/** With thousands of keys, and a past that was partly compacted. `meanwhile` runs before each part. */
+/** With thousands of keys, and a past that was partly compacted. `beforeStep` runs before each part. */
 function filled(meanwhile?: (machine: V3Machine) => void): V3Machine {
   const machine = new V3Machine({
     clock: new ManualClock(),
