@@ -1,4 +1,4 @@
-// The names that other packages may use.
+// The public API of this package.
 export { parseUserData } from './check/parse.js';
 export { emptyConfig } from './config/config.js';
 export type { ParseOptions, UserData } from './check/parse.js';
@@ -28,7 +28,7 @@ export { applyPlan } from './apply/apply.js';
 export type { ApplyReport } from './apply/apply.js';
 export { rootTarget } from './apply/root-target.js';
 export type { Target } from './apply/target.js';
-/** A target takes it; the manager of `@corral/units` is one. */
+/** The unit operations that a target needs. The manager in `@corral/units` implements them. */
 export type { UnitSetup as UnitManager } from '@corral/units';
 export { substitute, unresolvedNames } from './read/substitute.js';
 export { readUserData, userDataBytesMax, userDataText } from './read/user-data.js';

@@ -1,5 +1,6 @@
-// The bin starts this: the bundle where there is a new one, else the compiled files themselves. Both are
-// the same program; the bundle needs a third of the time (node bench/cloudinit.js).
+// The entry point that the bin script loads. It runs the bundle if that is up to date, and
+// otherwise the compiled files. Both are the same program, but the bundle runs in a third of the
+// time (node bench/cloudinit.js).
 import { runBundle } from '@corral/kit/bundled';
 import { requireNode } from '@corral/kit/needed-node';
 

@@ -1,10 +1,13 @@
-// The coreos-cloudinit process.
+// The entry point of the coreos-cloudinit process.
 import { fstatSync, writeSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { runCloudinit } from './program/run.js';
 
 const written: Promise<unknown>[] = [];
-/** Node's streams take longer to load than most files to check: they get what cannot be written at once. */
+/**
+ * Writes directly to the file descriptor, because loading Node's streams takes longer than
+ * validating most files. The stream is only used for data that cannot be written synchronously.
+ */
 const writeTo =
   (stream: 'stdout' | 'stderr', file: number) =>
   (text: string): void => {
@@ -16,22 +19,25 @@ const writeTo =
     }
   };
 
-// No await here: what V8 keeps of a bundle is no module.
+// No top-level await here: V8's code cache for the bundle holds a script, not an ES module.
 void runCloudinit(process.argv.slice(2), {
   stdout: writeTo('stdout', 1),
   stderr: writeTo('stderr', 2),
-  /** Node loads all its streams to know this of a file. */
+  /** Checks the file type first, because reading `process.stderr.isTTY` makes Node load all of its streams. */
   get isTerminal() {
     return fstatSync(2).isCharacterDevice() && process.stderr.isTTY;
   },
   environment: process.env,
-  /** Optimised code comes too late to pay off, and new memory costs more time than the reuse of old. */
+  /**
+   * In a short run, optimized code arrives too late to pay off, and growing the heap takes longer
+   * than reusing memory.
+   */
   tuneForShortRun() {
     setFlagsFromString('--no-opt');
     setFlagsFromString('--semi-space-growth-factor=1');
   },
 }).then(async (code) => {
   await Promise.all(written);
-  // An end by itself would wait until V8 has optimised what it is at.
+  // Exit explicitly. A normal exit would wait for V8 to finish its pending optimization jobs.
   process.exit(code);
 });

@@ -1,10 +1,10 @@
-// Help for the author of a file: hints on the original's findings, and warnings of our own, which
-// neither the reference form nor an exit code knows of.
+// Tests the help for a file's author: hints on the original's findings, and Corral's own warnings,
+// which affect neither the reference report nor the exit code.
 import { describe, expect, it } from 'vitest';
 import { planCloudConfig } from '../src/apply/plan.js';
 import { readBody } from './support/cloud-config.js';
 
-/** In the flow style of YAML. */
+/** Unit content, quoted for use in flow-style YAML. */
 const unit = JSON.stringify('[Service]\nExecStart=/bin/a\n');
 
 describe('a finding of the original has a hint', () => {

@@ -1,4 +1,5 @@
-// A check as programs read it: all findings of a file in one list, and as JSON.
+// Tests the results of a check as programs consume them: one list of findings per file, and the
+// JSON report.
 import { describe, expect, it } from 'vitest';
 import { checkUserData } from '../src/check/check.js';
 import { checkReport } from '../src/check/report.js';

@@ -1,5 +1,6 @@
-// Small files with mistakes that people make, and beside each what a check says of it, as a person reads
-// it. UPDATE_GOLDENS=1 writes the expectations anew; review the difference.
+// Golden tests. Each file in the corpus contains common mistakes, and the .txt file next to it
+// lists the expected findings. Run with UPDATE_GOLDENS=1 to regenerate the .txt files, then review
+// the diff.
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -13,7 +14,7 @@ const names = readdirSync(folder)
   .filter((name) => name.endsWith('.yaml'))
   .map((name) => name.replace('.yaml', ''));
 
-/** The word that is marked, what is wrong with it, and the cure. */
+/** Formats a finding with the source text that it marks, its message and its hint. */
 function shown(finding: Finding, text: string): string {
   const { line, column, endColumn, severity, rule, message, hint } = finding;
   const word = (text.split('\n')[line - 1] ?? '').slice(column - 1, (endColumn ?? column) - 1);
@@ -39,7 +40,7 @@ it('has a case for each rule', () => {
   const all = names.map((name) => readFileSync(join(folder, `${name}.txt`), 'utf8')).join('\n');
 
   const missing = Object.keys(rules).filter((rule) => !all.includes(` ${rule} at `));
-  // An unknown key at the same place says more.
+  // 'misplaced-key' is always superseded by an 'unknown-key' finding at the same position.
   expect(missing).toEqual(['misplaced-key']);
 });
 

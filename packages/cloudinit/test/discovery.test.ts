@@ -1,4 +1,5 @@
-// How etcd2 finds its cluster: what people leave unfilled is known from what they mean.
+// Tests how etcd2's discovery settings are classified, and that placeholders are told apart from
+// real URLs.
 import { describe, expect, it } from 'vitest';
 import { readBody } from './support/cloud-config.js';
 

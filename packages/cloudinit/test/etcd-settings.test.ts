@@ -1,4 +1,4 @@
-// A section for etcd 0.4 is taken as one for etcd2.
+// Tests the translation of an etcd 0.4 section for etcd2.
 import { describe, expect, it } from 'vitest';
 import { etcd2FromEtcd, etcd2Section } from '../src/config/etcd-settings.js';
 import { renderPretty } from '../src/check/findings.js';

@@ -1,5 +1,5 @@
-// The article's three files: what is planned and what is rendered, as text.
-// UPDATE_GOLDENS=1 rewrites the stories; review the difference.
+// Golden tests of the plans and the resulting file trees for the three cloud-configs in
+// examples/article. Run with UPDATE_GOLDENS=1 to regenerate the golden files, then review the diff.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,5 @@
-// Whatever comes in, nothing crashes, nothing takes for ever, and what is wrong has a place.
+// Fuzz and stress tests. No input may crash or hang the parser, and every finding must have a valid
+// position.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -16,7 +17,10 @@ const examples = ['central', 'worker', 'core-01'].map((name) =>
   readFileSync(join(import.meta.dirname, `../../../examples/article/${name}.yaml`), 'utf8'),
 );
 
-/** Parses and plans; throws unless each finding is within the text and each refusal is coded. */
+/**
+ * Parses and plans `text`. Asserts that each finding lies within the text, and that planning throws
+ * nothing but a CloudinitError.
+ */
 function survive(text: string): UserData {
   const data = parseUserData(text);
   const lines = textLines(text).length;

@@ -1,4 +1,4 @@
-// SSH keys that are fetched: from a GitHub on this machine, and from URLs there.
+// Tests importing SSH keys from GitHub and from URLs, both served by a local fake.
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { applyPlan } from '../src/apply/apply.js';

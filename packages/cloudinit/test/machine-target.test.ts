@@ -1,4 +1,5 @@
-// The machine as a target, with a folder for its files and a list for the programs that are run.
+// Tests the machine target, with a temporary directory as its root and a fake that records the
+// commands it runs.
 import { chmodSync, lstatSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Finished } from '@corral/units';
@@ -10,7 +11,7 @@ import { planCloudConfig } from '../src/apply/plan.js';
 import { readBody } from './support/cloud-config.js';
 import { put, temporaryFolder, textOf } from './support/temporary.js';
 
-/** Applies `body`; `results` are by the beginning of a command line, the rest succeeds. */
+/** Applies `body`. `results` maps command-line prefixes to fake results. All other commands succeed. */
 async function apply(
   body: string,
   answers: Readonly<Record<string, Finished>> = {},
@@ -103,7 +104,8 @@ describe('units', () => {
     const socket = put(folder.path, 'run/systemd/private', '');
     const unit = join(folder.path, 'etc/systemd/system/a.service');
     const first = await apply(body, {}, folder.path);
-    // The next start of systemd; times of files are coarse.
+    // Simulate a restart of systemd. File timestamps are coarse, so repeat until the socket is
+    // newer than the unit.
     do writeFileSync(socket, '');
     while (lstatSync(socket).ctimeMs <= lstatSync(unit).ctimeMs);
 

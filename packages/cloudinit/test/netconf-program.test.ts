@@ -1,11 +1,12 @@
-// -convert-netconf: the network that a data source tells of comes onto the machine with the cloud-config.
+// Tests -convert-netconf, which applies the data source's network configuration together with the
+// cloud-config.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { runProgram } from './support/program.js';
 import { put, temporaryFolder, textOf } from './support/temporary.js';
 
-/** A config drive with this text about the network. */
+/** Creates a config drive with the given network configuration, and returns its path. */
 function writeDrive(folder: string, network: string): string {
   const drive = join(folder, 'drive');
   const files = {

@@ -1,11 +1,12 @@
-// Whatever a provider says about a network becomes units of systemd-networkd, as with the original.
+// Tests that each provider's network configuration converts to the same systemd-networkd units as
+// in the original.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CloudinitError } from '../src/read/errors.js';
 import { convertNetconf, converters } from '../src/netconf/index.js';
 import type { Converter } from '../src/netconf/index.js';
 
-/** The files as text, and what happens before they count. */
+/** Converts `network`, and renders the resulting files, preparations and problems as text. */
 function shown(converter: Converter, network: unknown): string {
   const { files, interfaces, modules, problems } = convertNetconf(converter, network);
   return [
@@ -16,7 +17,7 @@ function shown(converter: Converter, network: unknown): string {
   ].join('');
 }
 
-/** One document of each provider, and what is in its files. */
+/** Test cases: a title, the converter, its input and the expected output. */
 const documents: readonly [string, Converter, unknown, string][] = [
   [
     'a VLAN on a bond of two network cards',
@@ -472,12 +473,12 @@ describe('convertNetconf', () => {
   });
 });
 
-/** The document of a DigitalOcean machine with one card. */
+/** DigitalOcean metadata with one public network card. */
 function onCard(card: object): unknown {
   return { interfaces: { public: [card] } };
 }
 
-/** The document of a Packet machine with one address. */
+/** Packet metadata with one address. */
 function onServer(address: object): unknown {
   return { network: { interfaces: [{ name: 'eth0' }], addresses: [address] } };
 }
@@ -489,7 +490,7 @@ function route(gateway: string, destination: string): unknown {
   };
 }
 
-/** One of the documents, with any value at any of its places. */
+/** Generates one of the test inputs with one of its values replaced at random. */
 function changed(): fc.Arbitrary<unknown> {
   const source = fc.constantFrom(...documents.map(([, , network]) => network));
   const value = fc.oneof(fc.jsonValue(), fc.constantFrom('10.0.0.1', '::1', '255.0.0.0', null));

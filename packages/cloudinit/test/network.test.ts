@@ -1,4 +1,5 @@
-// A provider's network, applied: what stands in its way goes first, on the machine alone.
+// Tests applying a provider's network configuration. Only the machine target takes interfaces down
+// and loads kernel modules first.
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Finished } from '@corral/units';
@@ -28,7 +29,7 @@ function apply(target: Target): Promise<ApplyReport> {
   return applyPlan(planCloudConfig(emptyConfig(), {}, { network }), target);
 }
 
-/** A machine with these folders in /sys, and what is run on it. */
+/** Creates a machine target with the given directories in /sys, and records the commands that it runs. */
 function machine(
   root: string,
   folders: readonly string[],

@@ -1,4 +1,5 @@
-// The reader for the common form of YAML against the library: what it takes, both read alike.
+// Differential tests of the fast YAML parser. For any input that it accepts, it must produce the
+// same tree as the library.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -13,7 +14,7 @@ const files = [join(import.meta.dirname, 'corpus'), examples].flatMap((folder) =
     .map((name) => join(folder, name)),
 );
 
-/** False for a text that the plain reader leaves to the library. */
+/** Asserts that both parsers produce the same tree. Returns false if the fast parser does not support the text. */
 function isReadAlike(text: string): boolean {
   const tree = readPlainTree(text);
   if (tree !== undefined) expect(tree, JSON.stringify(text)).toEqual(readLibraryTree(text));
@@ -39,7 +40,7 @@ const header = oneOf('|·|·|·|·|-·|+·|  ·| # c·>·|#');
 const textLine = oneOf('text·text·  more·# text·- a·a: b··· ·   ·     ·\ttab·text  ·"·---');
 const margin = oneOf('  ·  ·  ·  ·    ·    · ·');
 
-/** Lines with those below them: sound for the most part. */
+/** Generates the lines of a nested YAML map or list that is usually valid. */
 function block(depth: number): fc.Arbitrary<readonly string[]> {
   const text = fc.tuple(header, margin, fc.array(textLine, { maxLength: 4 }));
   const nested = depth === 0 ? [] : [fc.tuple(oneOf('···  ·# c'), margin, block(depth - 1))];

@@ -3,7 +3,7 @@ import { planCloudConfig } from '../src/apply/plan.js';
 import type { Step } from '../src/apply/plan.js';
 import { planBody, readBody } from './support/cloud-config.js';
 
-/** The steps without the four implicit unmasks, in short. */
+/** Summarizes each step in one line, omitting the unmask steps of the four implicit units. */
 function short(steps: readonly Step[]): string[] {
   const implicit = /\/(etcd|etcd2|fleet|locksmithd)\.service$/;
   return steps.flatMap((step) => {

@@ -1,4 +1,5 @@
-// Flags of sources, and the presets that fill them in. Nothing here asks anybody: the addresses are real.
+// Tests the source flags and the -oem presets that set them. These tests only parse flags and must
+// send no requests, because the addresses are real.
 import { expect, it } from 'vitest';
 import { readCommandLine } from '../src/program/flags.js';
 

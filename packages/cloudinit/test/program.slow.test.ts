@@ -1,5 +1,5 @@
-// The program: flags, exit codes, what goes to which stream. It runs in this process; that the built one
-// is the same is seen at the end.
+// Tests the program's flags, exit codes and output streams. It runs in-process, and one test near
+// the end checks that the built binary behaves the same.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -104,7 +104,7 @@ describe('-validate', () => {
     expect(some.match(/\^{4} did you mean shell\?/g)).toHaveLength(20);
     const lines = Array.from({ length: 20 }, (_, i) => 7 + 2 * i).join(', ');
     expect(many).toBe(
-      // Another place has another cure.
+      // The top-level key has a different hint, so it is not grouped with the others.
       'user-data:2:1  warning: unrecognized key "shel"\n' +
         '  1 | #cloud-config\n' +
         '  2 | shel: a\n' +
@@ -270,7 +270,7 @@ it('is what the built program is: streams, addresses, exit code', async () => {
   using folder = temporaryFolder();
   const text = '#cloud-config\nhostname: a-$private_ipv4\nbogus: 1\n';
   const file = put(folder.path, 'user-data', text);
-  // Its report is more than a pipe holds.
+  // The report for this file is larger than a pipe buffer.
   const keys = Array.from({ length: 10_000 }, (_, i) => `bogus-${i}: 1\n`);
   const wrong = put(folder.path, 'wrong', `#cloud-config\n${keys.join('')}`);
   const environment = { PATH: '/usr/bin:/bin', COREOS_PRIVATE_IPV4: '10.9.8.7' };

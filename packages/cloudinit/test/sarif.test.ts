@@ -1,4 +1,5 @@
-// A check as code hosts read it: valid by the published schema, with what they ask for beyond it.
+// Tests that the SARIF report matches the published schema, and has the additional fields that code
+// hosting sites require.
 import { readFileSync, readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';

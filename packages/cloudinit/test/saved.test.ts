@@ -1,5 +1,5 @@
-// A cloud-config as people save and paste it says what the clean file says, at the places that an editor
-// shows, and tells what other machines would make of it.
+// Tests that a cloud-config gives the same results however it was saved or pasted, with the
+// positions that an editor shows, plus a warning if CoreOS would reject the file.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -13,7 +13,7 @@ const texts = ['article', 'recipes'].flatMap((name) => {
   const folder = join(import.meta.dirname, '../../../examples', name);
   return readdirSync(folder).map((file) => readFileSync(join(folder, file), 'utf8'));
 });
-/** With a finding, advice, a text that ends in a fence, and letters of several bytes. */
+/** A config with a finding, advice, file content that ends in a code fence, and multibyte characters. */
 const odd = `#cloud-config
 hostnam: grüße
 write_files:
@@ -34,7 +34,10 @@ function parse(bytes: Buffer): UserData {
   return parseUserData(text, { notes });
 }
 
-/** Its findings, `lineOffset` lines further up, without those about other machines. */
+/**
+ * Returns the parse result with its line numbers reduced by `lineOffset`, and without the warnings
+ * about CoreOS compatibility.
+ */
 function meaning(data: UserData, down = 0): unknown {
   if (data.kind !== 'cloud-config') return data;
   const moved = (key: string, value: unknown): unknown => {
@@ -75,7 +78,8 @@ const ways: readonly Way[] = [
   { name: 'line ends of an old Mac', save: lines('\r'), note: 'rejects CR line endings' },
   {
     name: 'all line ends',
-    // An old one and a new one around an empty line would look like one of Windows.
+    // Leave the first of two consecutive newlines alone, because CR followed by LF would be read as
+    // a single CRLF.
     save: (text) =>
       text.replace(/\n(?!\n)/g, (_, at: number) => ['\n', '\r\n', '\r'][at % 3] ?? ''),
   },

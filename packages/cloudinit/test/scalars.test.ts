@@ -44,7 +44,7 @@ describe('an unquoted scalar', () => {
     expect(plainScalar(text)).toEqual({ type: 'float', value });
   });
 
-  // No base 60 and no dates: the original's library has neither.
+  // The original's YAML library parses neither base-60 numbers nor dates.
   it.each(['20:30', '190:20:30', '2015-01-01', '2015-01-01T00:00:00Z', 'yEs', 'nUll', 'etcd-lock'])(
     '%s is text',
     (text) => {

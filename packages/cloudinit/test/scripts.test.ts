@@ -1,4 +1,4 @@
-// User-data that is a script: stored, and started where there is a systemd.
+// Tests user-data scripts, which are stored and, on a real machine, started with systemd.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

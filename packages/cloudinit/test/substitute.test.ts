@@ -13,7 +13,8 @@ describe('substitution', () => {
     ['\\$private_ipv4', '$private_ipv4'],
     ['\\\\$private_ipv4', '\\$private_ipv4'],
     ['\\$other \\n', '\\$other \\n'],
-    // The character before the dollar sign is consumed, so the second of a pair stays.
+    // The pattern consumes the character before the dollar sign, so the second of two adjacent
+    // identical variables is not replaced.
     ['$public_ipv4$public_ipv4', '1.2.3.4$public_ipv4'],
     ['$public_ipv4$private_ipv4', '1.2.3.410.0.0.1'],
   ])('%j becomes %j', (text, wanted) => {

@@ -1,5 +1,5 @@
-// Errors of syntax: the place and the words are those of who wrote the file, and the line of the
-// reference form is the one that libyaml counts.
+// Tests YAML syntax errors. The position and hint address the file's author, while the reference
+// report has the line number that libyaml gives.
 import { describe, expect, it } from 'vitest';
 import { parseUserData } from '../src/check/parse.js';
 import { renderReference } from '../src/check/reference.js';

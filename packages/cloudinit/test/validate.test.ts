@@ -3,12 +3,12 @@ import { parseUserData } from '../src/check/parse.js';
 import { renderPretty } from '../src/check/findings.js';
 import { renderReference } from '../src/check/reference.js';
 
-/** Findings of a body below the header, as the original prints them. */
+/** Returns the findings for a cloud-config body in the original's format. */
 function reference(body: string): string[] {
   return parseUserData(`#cloud-config\n${body}`).findings.map(renderReference);
 }
 
-/** The same with exact places. */
+/** Returns the findings for a cloud-config body with their exact positions. */
 function exact(body: string): string[] {
   return parseUserData(`#cloud-config\n${body}`).findings.map(
     ({ line, column, severity, message }) => `${line}:${column} ${severity} ${message}`,

@@ -1,31 +1,32 @@
-// The JSON of POST /check as the page reads it. The types of cloudinit would bring Node's along.
+// The response of POST /check, as the browser page reads it. These types are declared here because
+// importing cloudinit's would pull in Node's types.
 
 export type Severity = 'error' | 'warning' | 'info';
 
 export type AnswerFinding = {
   readonly severity: Severity;
-  /** Counted from 1; 0 = the whole text. */
+  /** 1-based. 0 refers to the whole text. */
   readonly line: number;
   readonly column: number;
-  /** Behind the last character. */
+  /** The column after the last character. */
   readonly endColumn?: number;
   readonly message: string;
-  /** The probable meaning. Lines after the first are text to paste. */
+  /** A suggested fix. Any lines after the first are text to paste. */
   readonly hint?: string;
 };
 
-/** The steps of a node, as `corral cloud-config plan` says them. */
+/** One step of a node's plan, as `corral cloud-config plan` describes it. */
 export type PlannedStep = {
   readonly kind: string;
-  /** "writes /etc/motd" */
+  /** The description of the step, such as "writes /etc/motd". */
   readonly words: string;
-  /** Null for what every node gets. */
+  /** The line in the cloud-config. Null for steps that every node gets. */
   readonly line: number | null;
   readonly settings?: readonly { readonly name: string; readonly value: string }[];
 };
 
 export type CheckAnswer = {
-  /** Empty where the text is no cloud-config. */
+  /** Empty if the text is not a cloud-config. */
   readonly plan: readonly PlannedStep[];
   readonly files: readonly { readonly findings: readonly AnswerFinding[] }[];
 };

@@ -1,5 +1,5 @@
-// The command line of the validator as a container runs it: the network is the container's own, so it listens
-// everywhere, and `docker run -p` decides who reaches it.
+// Parses the command line of the validator in a container. The container has its own network, so
+// the server listens on all interfaces by default, and `docker run -p` controls who can reach it.
 import { parseArgs } from 'node:util';
 import { ClusterError, argumentsMessage } from '@corral/kit';
 import { usualPort } from './server.js';
@@ -14,7 +14,7 @@ export const helpText = `usage: cloud-config-validator [flags]
   --help
 `;
 
-/** Throws ClusterError E_USAGE. Undefined: help was asked for. */
+/** Returns undefined for --help. Throws a ClusterError (E_USAGE) for invalid arguments. */
 export function readConfig(words: readonly string[]): ValidatorOptions | undefined {
   const values = parse(words);
   if (values.help === true) return undefined;
@@ -25,7 +25,7 @@ export function readConfig(words: readonly string[]): ValidatorOptions | undefin
   };
 }
 
-/** Throws ClusterError E_USAGE. */
+/** Throws a ClusterError (E_USAGE) if `text` is not a valid port. */
 export function readPort(text: string): number {
   if (/^\d{1,5}$/.test(text) && Number(text) <= 65_535) return Number(text);
   throw new ClusterError('E_USAGE', `--port ${text} is not a valid port: use a number up to 65535`);

@@ -1,4 +1,4 @@
-// The names that other packages may use.
+// The public API of this package.
 export { readPort } from './config.js';
 export { startValidator, usualPort } from './server.js';
 export type { RunningValidator, ValidatorOptions } from './server.js';

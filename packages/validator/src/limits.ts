@@ -1,5 +1,5 @@
-// Limits that the server sets, and that the page keeps to.
+// Limits that the server enforces and that the page checks before sending.
 
-/** The clouds that take the longest user-data take this much. */
+/** The largest user-data that any cloud provider accepts. */
 export const textBytesMax = 256 * 1024;
 export const tooLong = `the cloud-config is larger than the limit of ${textBytesMax / 1024} KiB`;

@@ -1,4 +1,4 @@
-// The validator as a process: the first one of a container.
+// The entry point of the validator process, which runs as PID 1 of a container.
 import { errorMessage, isCode } from '@corral/kit';
 import { helpText, readConfig } from './config.js';
 import { startValidator } from './server.js';
@@ -11,7 +11,7 @@ async function main(): Promise<void> {
   }
   const validator = await startValidator(config);
   process.stderr.write(`cloud-config-validator listening on ${validator.url}\n`);
-  // The first process of a container has no other way to end in order.
+  // PID 1 ignores signals that it has no handler for, so it needs these to shut down gracefully.
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.once(signal, () => void validator.close());
   }

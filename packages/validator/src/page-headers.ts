@@ -1,4 +1,5 @@
-// Headers of a page that is one text: it loads nothing else, and no other page may look into its answers.
+// Security headers for a self-contained page. The page loads no other resources, and other origins
+// cannot read its responses.
 
 export const commonHeaders = {
   'Cache-Control': 'no-store',
@@ -7,7 +8,7 @@ export const commonHeaders = {
   'X-Content-Type-Options': 'nosniff',
 };
 
-/** The Content-Security-Policy of a page that tools/bundle-page.js has made. */
+/** Returns the Content-Security-Policy for a page built by tools/bundle-page.js. */
 export function pagePolicy(
   page: { readonly scriptSource: string; readonly styleSource: string },
   more: readonly string[] = [],

@@ -1,4 +1,5 @@
-// The page and its two questions as routes, for a server of their own or for a larger one:
+// A Fastify plugin that serves the page and its two validation endpoints, standalone or inside a
+// larger server:
 //   app.register(validatorRoutes, { prefix: '/cloud-config' })
 import type { FastifyError, FastifyInstance, FastifyReply } from 'fastify';
 import {
@@ -21,8 +22,8 @@ import { withinTime } from './time-limit.js';
 
 export type ValidatorRoutesOptions = {
   /**
-   * Hosts by which the server is asked, beside addresses and localhost. Without them it is the larger server that
-   * refuses visits.
+   * The host names that clients may use, in addition to IP addresses and localhost. If omitted, the
+   * enclosing server is responsible for rejecting foreign requests.
    */
   readonly names?: readonly string[];
 };
@@ -69,7 +70,7 @@ export function validatorRoutes(
   done();
 }
 
-/** Scripts that look for findings only see the reason, too. */
+/** The message is repeated as a finding in `result`, so that scripts that only read findings also see it. */
 function refuse(reply: FastifyReply, code: number, message: string): FastifyReply {
   return reply.code(code).send({ message, result: [{ kind: 'error', line: 0, message }] });
 }
@@ -78,17 +79,17 @@ function isUnreadable(error: Error): boolean {
   return error instanceof CloudinitError || error instanceof TextEncodingError;
 }
 
-/** A request without a body has none. */
+/** A request without a body yields an empty buffer. */
 function bytesOf(body: unknown): Buffer {
   return Buffer.isBuffer(body) ? body : Buffer.alloc(0);
 }
 
 const file = 'cloud-config';
 
-/** The page knows no node: its addresses stay the variables that they are in the text. */
+/** The page is not tied to a node, so address variables stay unsubstituted. */
 const unfilled = {};
 
-/** Throws CloudinitError or TextEncodingError for bytes that are no text. */
+/** Throws a CloudinitError or TextEncodingError if the bytes cannot be decoded as text. */
 function checkText(bytes: Buffer) {
   const { text, notes } = readUserData(bytes);
   const data = parseUserData(text, { notes });
@@ -98,7 +99,10 @@ function checkText(bytes: Buffer) {
   } satisfies CheckAnswer;
 }
 
-/** Null where there is nothing to report; throws as checkText. (coreos/container-linux-userdata-validator, validate.go) */
+/**
+ * Returns the original's report, or null if there are no findings. Throws like `checkText`.
+ * (coreos/container-linux-userdata-validator, validate.go)
+ */
 function referenceResult(bytes: Buffer): readonly ReferenceEntry[] | null {
   const entries = referenceEntries(parseUserData(userDataText(bytes)));
   return entries.length === 0 ? null : entries;

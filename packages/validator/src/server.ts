@@ -1,4 +1,4 @@
-// The validator as a server of its own.
+// Runs the validator as a standalone HTTP server.
 import type { AddressInfo } from 'node:net';
 import fastify from 'fastify';
 import type { FastifyInstance } from 'fastify';
@@ -8,9 +8,9 @@ import type { ValidatorRoutesOptions } from './routes.js';
 
 export type ValidatorOptions = Required<ValidatorRoutesOptions> & {
   readonly host: string;
-  /** Undefined: the usual one, or another where that is taken. */
+  /** If undefined, the server uses the default port, or a free one if that is in use. */
   readonly port: number | undefined;
-  /** For a request to arrive whole. */
+  /** How long a client may take to send a complete request. */
   readonly requestTimeoutMs?: number;
 };
 
@@ -21,7 +21,7 @@ export type RunningValidator = {
 
 export const usualPort = 8088;
 
-/** Rejects with ClusterError E_PORT_TAKEN or E_FAILED. */
+/** Rejects with a ClusterError (E_PORT_TAKEN or E_FAILED) if the server cannot listen. */
 export async function startValidator(options: ValidatorOptions): Promise<RunningValidator> {
   const { host, port = usualPort, names, requestTimeoutMs = 10_000 } = options;
   const app = fastify({
@@ -29,7 +29,8 @@ export async function startValidator(options: ValidatorOptions): Promise<Running
     forceCloseConnections: true,
     requestTimeout: requestTimeoutMs,
     http: {
-      // Node takes the longer of the two for the whole request.
+      // Node applies the longer of `headersTimeout` and `requestTimeout` to the whole request, so
+      // set both.
       headersTimeout: requestTimeoutMs,
       connectionsCheckingInterval: Math.min(1_000, requestTimeoutMs),
     },

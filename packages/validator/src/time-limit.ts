@@ -1,9 +1,12 @@
-// A limit for work that never lets go of the processor.
+// Enforces a timeout on synchronous work that never yields to the event loop.
 import { Script } from 'node:vm';
 
 const call = new Script('work()');
 
-/** Undefined when the work took longer, and was stopped. It may leave nothing half done behind. */
+/**
+ * Returns undefined if `work` timed out. It can be interrupted at any point, so it must not leave
+ * shared state half updated.
+ */
 export function withinTime<T extends object>(limitMs: number, work: () => T): T | undefined {
   let result: T | undefined;
   const keep = (): void => {
@@ -12,7 +15,7 @@ export function withinTime<T extends object>(limitMs: number, work: () => T): T 
   try {
     call.runInNewContext({ work: keep }, { timeout: limitMs });
   } catch (error) {
-    // This one is made in the new context, and no Error of ours.
+    // The timeout error is created in the new context, so it is not an instance of our `Error`.
     const { code } = error as { readonly code?: unknown };
     if (code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
   }

@@ -1,4 +1,4 @@
-// The command line of the validator in a container.
+// Tests the command line of the validator in a container.
 import { expect, it } from 'vitest';
 import { readConfig } from '../src/config.js';
 

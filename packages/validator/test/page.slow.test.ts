@@ -1,4 +1,4 @@
-// The page as people use it, in a browser.
+// End-to-end tests of the page in a real browser.
 import axe from 'axe-core';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -10,7 +10,7 @@ describe.skipIf(!hasBrowser)('the page', () => {
   let server: RunningValidator;
   let browser: Browser;
   let page: Page;
-  /** Requests to other servers, and what a script complained of. */
+  /** Requests to other servers, console errors and uncaught exceptions. Every test expects none. */
   const wrong: string[] = [];
 
   function watch(one: Page): void {
@@ -103,7 +103,7 @@ describe.skipIf(!hasBrowser)('the page', () => {
     await finding('unrecognized key "hostnme"').click();
     await page.keyboard.type('hostname');
     await verdict('no findings').waitFor();
-    // The browser takes back what was typed, in steps that it chooses.
+    // The browser decides how many undo steps the typed text takes.
     const seen: string[] = [];
     while (seen.length < 12 && seen.at(-1) !== long) {
       await page.keyboard.press('Control+z');
@@ -177,7 +177,7 @@ describe.skipIf(!hasBrowser)('the page', () => {
   });
 
   it('has no serious fault of access, light or dark', async () => {
-    // The judge is a script that the page's own policy would refuse.
+    // The page's Content-Security-Policy would block the injected axe script.
     const judged = await browser.newPage({ bypassCSP: true });
     watch(judged);
     await judged.goto(server.url);

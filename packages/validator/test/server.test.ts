@@ -1,4 +1,4 @@
-// The server: what scripts get, what is refused, and how it is mounted.
+// Tests the server's responses, the requests that it rejects, and mounting it in a larger server.
 import { once } from 'node:events';
 import { request } from 'node:http';
 import type { IncomingMessage } from 'node:http';

@@ -1,4 +1,4 @@
-// Work that would go on for ever.
+// Tests the timeout for synchronous work.
 import { expect, it } from 'vitest';
 import { withinTime } from '../src/time-limit.js';
 

@@ -1,17 +1,20 @@
-// Users and their SSH keys in the files of a root: passwd, shadow, group, authorized_keys. What
-// useradd(8), chpasswd(8) and update-ssh-keys do on CoreOS.
+// Manages users and their SSH keys by editing passwd, shadow, group and authorized_keys under a
+// root directory. On CoreOS, useradd(8), chpasswd(8) and update-ssh-keys do this.
 import { posix } from 'node:path';
 import type { UserConfig } from '../config/cloud-config.js';
 import { CloudinitError } from '../read/errors.js';
 
-/** The files of a root, by path below it. */
+/** File access under a root directory. All paths are resolved against that root. */
 export interface RootFiles {
   read(path: string): string | undefined;
-  /** `owner` is USER:GROUP, by name or number; who may not give files away keeps them. */
+  /**
+   * `owner` is USER:GROUP, by name or ID. If the process may not change ownership, it stays the
+   * owner of the file.
+   */
   write(path: string, text: string, mode: number, owner?: string): unknown;
-  /** A folder that is there stays as it is. */
+  /** Leaves an existing directory unchanged. */
   makeFolder(path: string, mode: number, owner?: string): void;
-  /** Sorted; empty when the folder is not there. */
+  /** Returns the sorted entry names, or an empty list if the directory does not exist. */
   list(path: string): readonly string[];
 }
 
@@ -49,7 +52,7 @@ export function ensureUser(files: RootFiles, user: UserConfig): 'created' | 'exi
     groups.set(name, `${line}${line.endsWith(':') ? '' : ','}${user.name}`);
   }
   const shell = user.shell === '' ? '/bin/bash' : user.shell;
-  // Without a group of its own a user is in "users", whose number is 100.
+  // A user without a primary group belongs to "users" (GID 100).
   const line = [user.name, 'x', id, gid ?? 100, user.gecos, home, shell].join(':');
   files.write('/etc/passwd', asText(passwd.set(user.name, line)), 0o644);
   files.write('/etc/group', asText(groups), 0o644);
@@ -58,7 +61,7 @@ export function ensureUser(files: RootFiles, user: UserConfig): 'created' | 'exi
   return 'created';
 }
 
-/** Replaces the set of keys of this name; authorized_keys holds all sets. */
+/** Replaces the key set named `keyName`, then rebuilds authorized_keys from all of the user's key sets. */
 export function authorizeKeys(
   files: RootFiles,
   user: string,
@@ -78,7 +81,10 @@ export function authorizeKeys(
   files.write(`${folder}/authorized_keys`, all.join(''), 0o600, owner);
 }
 
-/** The number of `user[:group]`, `:group`; undefined parts stay as they are. */
+/**
+ * Resolves `user[:group]` or `:group` to numeric IDs. An omitted part yields an undefined ID, which
+ * means "leave unchanged". Returns undefined if a name is unknown.
+ */
 export function ownerIds(
   files: RootFiles,
   owner: string,
@@ -108,7 +114,7 @@ function homeFolder(user: UserConfig): string {
   return user.homedir === '' ? `/home/${user.name}` : posix.join('/', user.homedir);
 }
 
-/** Refuses text that would break the line of a table, or make another account of it. */
+/** Rejects field values that would corrupt a line of passwd or shadow, or inject another account. */
 export function checkFields(user: UserConfig): void {
   if (!/^[A-Za-z_][A-Za-z0-9_.-]{0,31}\$?$/.test(user.name)) {
     throw failed(user, `invalid user name '${user.name}'`);

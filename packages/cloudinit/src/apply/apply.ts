@@ -1,5 +1,5 @@
-// Carries a plan out on a target, in order. A mere nuisance is reported; whether a failure
-// ends the run is up to the caller.
+// Executes the steps of a plan on a target, in order. Minor problems are only reported. The caller
+// decides whether a failed step aborts the run.
 import { errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import { UnitError } from '@corral/units';
@@ -10,31 +10,31 @@ import type { Step } from './plan.js';
 import type { Target } from './target.js';
 
 export type ApplyReport = {
-  /** One line per thing done, in the original's words. */
+  /** One log line per completed action, worded as in the original coreos-cloudinit. */
   readonly lines: readonly string[];
   /** Failures that did not stop the run. */
   readonly problems: readonly string[];
 };
 
-/** Rejects with CloudinitError E_APPLY naming the step, unless somebody takes failures. */
+/** Rejects with a CloudinitError (E_APPLY) that names the failed step, unless `onFailure` is set. */
 export async function applyPlan(
   steps: readonly Step[],
   target: Target,
   options: {
     readonly logger?: Logger;
     readonly signal?: AbortSignal;
-    /** Each line and each problem when it happens: a unit's start can take long. */
+    /** `onLine` and `onProblem` report progress as it happens, because starting a unit can take a long time. */
     readonly onLine?: (line: string) => void;
     readonly onProblem?: (problem: string) => void;
-    /** Takes each step that failed, and the others are carried out all the same. */
+    /** Called for each failed step. If set, the remaining steps still run. */
     readonly onFailure?: (failure: CloudinitError) => void;
-    /** Without it nobody's keys are fetched, and a problem says so. */
+    /** If omitted, no SSH keys are fetched, and each skipped import is reported as a problem. */
     readonly fetchKeys?: FetchKeys;
   } = {},
 ): Promise<ApplyReport> {
   const lines: string[] = [];
   const problems: string[] = [];
-  /** Users who could not be made get no keys. */
+  /** Users that could not be created. Their SSH key steps are skipped. */
   const missing = new Set<string>();
   for (const step of steps) {
     options.signal?.throwIfAborted();
@@ -43,7 +43,8 @@ export async function applyPlan(
     const seen = { lines: lines.length, problems: problems.length };
     try {
       if (step.kind === 'unit-command') {
-        // Said before, since it may take long; the quote at its end is the original's.
+        // Logged before the command, which may take a long time. The stray quote at the end matches
+        // the original.
         options.onLine?.(`Calling unit command "${step.command}" on "${step.unit}"'`);
       }
       await applyStep(step, { target, lines, problems, fetchKeys: options.fetchKeys });
@@ -160,7 +161,8 @@ async function enable(
     await target.enable(unit, { runtime });
     lines.push(`Enabled unit "${unit}"`);
   } catch (error) {
-    // A unit's text is its author's business; the rest of the node still boots.
+    // An invalid unit file is a mistake in the config, and must not stop the rest of the node from
+    // booting.
     if (!(error instanceof UnitError)) throw error;
     problems.push(`${unit} is not enabled: ${error.message}`);
   }
@@ -188,7 +190,7 @@ async function takeDown(name: string, { target, lines, problems }: Doing): Promi
       );
     }
   } catch (error) {
-    // Its new settings come all the same, beside the old ones.
+    // Not fatal: the interface still gets its new settings, in addition to the old ones.
     problems.push(errorMessage(error));
   }
 }
@@ -201,7 +203,8 @@ async function writeUpdateConf(
   const start =
     (await readPlain(path, target)) ?? (await readPlain('/usr/share/coreos/update.conf', target));
   const open = new Map(values);
-  // The original gives up without a text to start from; a bare root has none.
+  // The original fails if there is no update.conf to start from. An empty root has none, so start
+  // from an empty file.
   const changed = linesIn(start ?? '').map((line) => {
     for (const [name, value] of open) {
       if (!line.startsWith(name)) continue;
@@ -238,7 +241,7 @@ async function writeEnvironment(
   doing.lines.push('Updated /etc/environment');
 }
 
-/** Some editors begin a file with a byte order mark, and those of Windows have line ends of their own. */
+/** Reads a text file, stripping the byte order mark and the CRLF line endings that some editors write. */
 async function readPlain(path: string, target: Target): Promise<string | undefined> {
   return (await target.readText(path))?.replace(/^\uFEFF+/, '').replaceAll('\r\n', '\n');
 }

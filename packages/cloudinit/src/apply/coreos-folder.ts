@@ -1,2 +1,2 @@
-/** Every CoreOS machine ships it, and hardly any other. */
+/** This directory exists on every CoreOS machine and on hardly any other, so it identifies CoreOS. */
 export const coreosFolder = '/usr/share/coreos';

@@ -1,4 +1,5 @@
-// SSH keys of users: those of the user-data, and those that are fetched.
+// Authorizes users' SSH keys, both those listed in the user-data and those fetched from GitHub or a
+// URL.
 import { errorMessage, withoutPassword } from '@corral/kit';
 import { whyNoKey } from '../check/ssh-key.js';
 import type { KeySource } from '../config/cloud-config.js';
@@ -8,7 +9,7 @@ import type { Target } from './target.js';
 
 export type FetchKeys = (from: KeySource) => Promise<readonly string[]>;
 
-/** Gives the faults of single keys, which are written all the same. */
+/** Writes all keys, including invalid ones, and returns a problem message for each invalid key. */
 export async function authorize(
   user: string,
   keys: readonly string[],
@@ -22,7 +23,10 @@ export async function authorize(
   });
 }
 
-/** The same for keys of somebody else. Throws CloudinitError E_APPLY that says whose. */
+/**
+ * Fetches keys from GitHub or a URL and authorizes them. Throws a CloudinitError (E_APPLY) that
+ * names the source.
+ */
 export async function importKeys(
   { user, from, line }: Step & { readonly kind: 'import-keys' },
   target: Target,

@@ -1,6 +1,7 @@
-// The machine itself as the target: its files, its user tools, its systemd. All that the original does
-// over D-Bus is asked of systemctl(1), which speaks the same to the manager. Every call is one
-// program that is waited for, since a node applies its config at each boot.
+// The target that applies a plan to the real machine, through its files, its user management tools
+// and systemd. Where the original uses D-Bus, this runs systemctl(1), which sends the same requests
+// to systemd. Each operation runs one program and waits for it, since a node applies its config on
+// every boot.
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -15,15 +16,15 @@ import type { Target } from './target.js';
 export type MachineTargetOptions = {
   readonly sshKeyName?: string;
   readonly run?: Run;
-  /** The root of the machine; another folder in tests. */
+  /** The machine's root directory. Tests override it. */
   readonly root?: string;
-  /** The kernel's name for this machine now. */
+  /** Returns the kernel's current hostname. */
   readonly hostname?: () => string;
 };
 
 const scriptDescription = 'Unit generated and executed by coreos-cloudinit on behalf of user';
 
-/** Throws CloudinitError E_APPLY when the name of the keys is unusable. */
+/** Throws a CloudinitError (E_APPLY) if `sshKeyName` is invalid. */
 export function machineTarget(options: MachineTargetOptions): Target {
   const { run = runProgram, root = '/', hostname: hostnameNow = hostname } = options;
   const { sshKeyName } = options;
@@ -35,7 +36,8 @@ export function machineTarget(options: MachineTargetOptions): Target {
   return {
     ...files,
     async setHostname(name) {
-      // In a container the engine has set it already, and no one may set it through systemd.
+      // In a container, the engine has already set the hostname, and setting it through systemd is
+      // not permitted.
       if (hostnameNow() !== name) {
         const { code, output } = await run('hostname', ['--', name]);
         if (code !== 0) throw failed(`setting the host name to ${name}`, output);
@@ -52,14 +54,15 @@ export function machineTarget(options: MachineTargetOptions): Target {
       return 'done';
     },
     async loadModule(name, options) {
-      // Options count when a module is loaded, and a container cannot load one.
+      // Skip a module that is already loaded: options only take effect at load time, and a
+      // container cannot load modules.
       if (existsSync(join(root, 'sys/module', name))) return 'done';
       const { code, output } = await run('modprobe', [name, ...options]);
       if (code !== 0) throw failed(`loading the kernel module ${name}`, output);
       return 'done';
     },
     async startScript(path, unit) {
-      // By bash whatever its first line says, as in the original.
+      // Like the original, run the script with bash regardless of its shebang line.
       const words = [`--unit=${unit}`, `--description=${scriptDescription}`, '/bin/bash', path];
       const { code, output } = await run('systemd-run', words);
       if (code !== 0) throw failed(`starting ${unit}`, output);
@@ -67,7 +70,7 @@ export function machineTarget(options: MachineTargetOptions): Target {
   };
 }
 
-/** useradd(8), and chpasswd(8) for one that exists; the order of the words is the original's. */
+/** Runs useradd(8), or chpasswd(8) if the user exists. The arguments are in the same order as in the original. */
 async function ensureUser(user: UserConfig, run: Run): Promise<'created' | 'exists'> {
   checkFields(user);
   const exists = (await run('id', ['-u', '--', user.name])).code === 0;
@@ -103,20 +106,27 @@ const unitFolders = [
   'usr/local/lib/systemd/system',
   'usr/lib/systemd/system',
 ];
-/** Its socket is made when it starts, before anybody else can change a file. */
+/**
+ * systemd creates this socket at startup, before any other process can change a file, so its ctime
+ * is systemd's start time.
+ */
 const managerSocket = 'run/systemd/private';
 
 /**
- * Whether systemd knows the unit files as they are: it reads them when it starts and when it is told to,
- * which takes it as long as a small program. False where something changed since it started, and where there is
- * none. (systemd.unit(5), Unit File Load Path)
+ * Whether systemd has already loaded the current unit files. It reads them at startup and on
+ * daemon-reload, which takes about as long as running a small program. Returns false if a unit file
+ * has changed since systemd started, or if systemd is not running. (systemd.unit(5), Unit File Load
+ * Path)
  */
 function areUnitsLoaded(root: string): boolean {
   const started = changeOf(join(root, managerSocket));
   return started > 0n && unitFolders.every((folder) => newestBelow(join(root, folder)) < started);
 }
 
-/** A file that came, went or was renamed changes its folder. */
+/**
+ * Returns the newest ctime in a directory tree. Directories count too, since adding, removing or
+ * renaming a file updates their ctime.
+ */
 function newestBelow(folder: string): bigint {
   const own = changeOf(folder);
   if (own === 0n) return own;
@@ -127,7 +137,7 @@ function newestBelow(folder: string): bigint {
   }, own);
 }
 
-/** The time of its content or its name; 0 where there is nothing. */
+/** Returns the ctime, which changes when a file is written or renamed, or 0 if the path does not exist. */
 function changeOf(path: string): bigint {
   return lstatSync(path, { bigint: true, throwIfNoEntry: false })?.ctimeNs ?? 0n;
 }

@@ -1,5 +1,5 @@
-// A config as an ordered list of steps: what will be done, as data. Pure. The order is the
-// original's. (coreos-cloudinit 1.9.3, initialize/config.go)
+// Converts a cloud-config into an ordered list of steps, without side effects. The steps are in the
+// same order as in the original. (coreos-cloudinit 1.9.3, initialize/config.go)
 import { posix } from 'node:path';
 import { isFileName } from '@corral/units';
 import type {
@@ -18,14 +18,14 @@ import type { Addresses } from '../read/substitute.js';
 import { environmentVariables } from '../read/substitute.js';
 
 export type Step = Action & {
-  /** Where the config asks for it; absent for what every machine gets. */
+  /** The config line that causes this step. Absent for steps that every machine gets. */
   readonly line?: number;
 };
 
 type Action =
-  /** Nothing is done; a line of the log says why. */
+  /** Only logs a line that explains why something is skipped. */
   | { readonly kind: 'note'; readonly text: string }
-  /** The same, for what the config asks for and does not get. */
+  /** Only reports a problem: a part of the config that is not applied. */
   | { readonly kind: 'problem'; readonly text: string }
   | { readonly kind: 'hostname'; readonly name: string }
   | { readonly kind: 'user'; readonly user: UserConfig }
@@ -38,7 +38,7 @@ type Action =
       readonly mode: number;
       readonly owner: string;
     }
-  /** Changes a file that is there (or its shipped template) by variable. */
+  /** Sets variables in the existing update.conf, or in a copy of the template that ships with CoreOS. */
   | { readonly kind: 'update-conf'; readonly values: readonly (readonly [string, string])[] }
   | { readonly kind: 'etc-hosts' }
   | { readonly kind: 'environment'; readonly values: readonly (readonly [string, string])[] }
@@ -55,19 +55,20 @@ const restartNetworkd: Step = {
   command: 'restart',
 };
 const noNetwork: NetworkFiles = { files: [], interfaces: [], modules: [], problems: [] };
-/** Units of systemd-networkd, which are not started. */
+/** Matches systemd-networkd units, which are never started. */
 const networkPattern = /\.(network|netdev|link)$/;
 
 export type PlanOptions = {
   /**
-   * Takes what cannot be done, and all else is planned. Without it the first such item is thrown.
+   * Called for each item that cannot be planned, while the other items are still planned. If
+   * omitted, the first such item throws.
    */
   readonly onFailure?: ((failure: CloudinitError) => void) | undefined;
-  /** The provider's settings of the network. */
+  /** The network configuration from the cloud provider. */
   readonly network?: NetworkFiles | undefined;
 };
 
-/** Throws CloudinitError E_APPLY for an item that cannot be done, unless somebody takes it. */
+/** Throws a CloudinitError (E_APPLY) for an item that cannot be planned, unless `onFailure` is set. */
 export function planCloudConfig(
   config: CloudConfig,
   addresses: Addresses,
@@ -95,17 +96,20 @@ export function planCloudConfig(
   steps.push(...network.problems.map((text): Step => ({ kind: 'problem', text })));
   if (network.files.length > 0) steps.push(...clearWay(network), restartNetworkd);
   steps.push(...planUnits([...allUnits(config), ...networkUnits(network)], onFailure));
-  // A service that does not answer holds nothing else up.
+  // Import keys last, so that an unresponsive key server delays no other step.
   steps.push(...users.flatMap((user) => at(user.line, planImports(user))));
   return steps;
 }
 
-/** The steps that a line of the config asks for; without a line, or with 0, none does. */
+/**
+ * Tags the steps with the config line that causes them. A line of 0 or undefined means that there
+ * is no such line.
+ */
 function at(line: number | undefined, steps: readonly Step[]): Step[] {
   return steps.map((step) => (line === undefined || line === 0 ? step : { line, ...step }));
 }
 
-/** One item of a config; what is wrong with it does not cost the others. */
+/** Plans one config item. If `onFailure` is set, an invalid item is reported and does not affect the others. */
 function attempt(make: () => Step[], onFailure: PlanOptions['onFailure']): Step[] {
   try {
     return make();
@@ -148,7 +152,7 @@ function planFile(file: FileConfig, decode: ReturnType<typeof contentDecoder>): 
   return { kind: 'file', path, bytes: decoded.bytes, mode, owner: file.owner };
 }
 
-/** Files that sections make: each may be refused on its own. */
+/** Returns a planner for each file that is generated from a config section, so that each can fail independently. */
 function generatedFiles(config: CloudConfig): (() => Step[])[] {
   const { oem, update, flannel, manageEtcHosts, lines } = config;
   const of = (key: string, steps: readonly Step[]): Step[] => at(lines.get(key), steps);
@@ -225,7 +229,7 @@ function commandOf(unit: UnitConfig): Step[] {
   return [{ kind: 'unit-command', unit: name, command }];
 }
 
-/** A name with a slash would lead out of the folder of units, and a mask deletes what it finds. */
+/** A name with a slash could escape the unit directory, where masking would delete whatever is at that path. */
 function checkNames(unit: UnitConfig): void {
   const where = `line ${unit.line}: unit "${unit.name}"`;
   if (!isFileName(unit.name)) {
@@ -237,7 +241,10 @@ function checkNames(unit: UnitConfig): void {
   }
 }
 
-/** The user's units, then the implicit ones, then those of `update`. Equal names are not merged. */
+/**
+ * Returns the user's units, then the implicit ones, then those that the `update` section requires.
+ * Units with the same name are not merged.
+ */
 function allUnits(config: CloudConfig): UnitConfig[] {
   const lineOf = (section: string): number => config.lines.get(`coreos.${section}`) ?? 0;
   const units = [
@@ -265,7 +272,10 @@ function allUnits(config: CloudConfig): UnitConfig[] {
   return units;
 }
 
-/** There is no etcd 0.4 to start: who asks for it gets etcd2, which has its settings. */
+/**
+ * Corral has no etcd 0.4, so a config that uses the stock etcd.service gets etcd2.service, with the
+ * translated settings.
+ */
 function forEtcd2(unit: UnitConfig): UnitConfig {
   const isWanted = !unit.mask && unit.command !== 'stop' && unit.content === '';
   return unit.name === 'etcd.service' && isWanted ? { ...unit, name: 'etcd2.service' } : unit;
@@ -297,11 +307,12 @@ function failed(message: string): CloudinitError {
 }
 
 /**
- * A provider's network: what stands in its way goes first, and its units follow as those of a config do.
- * (coreos-cloudinit 1.9.3, system/networkd.go)
+ * Steps that prepare the machine for the provider's network configuration. They run first, and the
+ * network units are then installed like the config's own units. (coreos-cloudinit 1.9.3,
+ * system/networkd.go)
  */
 type NetworkStep =
-  /** Interfaces that exist keep their old settings while they are up. */
+  /** An existing interface must be taken down, because it keeps its old settings while it is up. */
   | { readonly kind: 'take-down'; readonly name: string }
   | { readonly kind: 'load-module'; readonly name: string; readonly options: readonly string[] };
 

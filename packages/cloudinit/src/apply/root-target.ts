@@ -1,5 +1,6 @@
-// A folder as a root file system. Nothing is ever written or read outside it: links are resolved
-// below the root, and the last part of a path is replaced, never followed.
+// The target that treats a directory as the root file system. It never reads or writes outside that
+// directory: symlinks are resolved under the root, and the last component of a path is replaced
+// rather than followed.
 import {
   chmodSync,
   chownSync,
@@ -24,15 +25,15 @@ import { coreosFolder } from './coreos-folder.js';
 import type { Target } from './target.js';
 
 export type RootTargetOptions = {
-  /** Made when it is not there. */
+  /** The root directory. It is created if it does not exist. */
   readonly root: string;
-  /** Without it units are enabled and masked by links, and commands are reported as skipped. */
+  /** If omitted, units are enabled and masked with symlinks, and unit commands are reported as skipped. */
   readonly units?: UnitSetup | undefined;
-  /** The name under which SSH keys are registered; default coreos-cloudinit. */
+  /** The name of the key set that SSH keys are stored in. Defaults to "coreos-cloudinit". */
   readonly sshKeyName?: string;
 };
 
-/** Throws CloudinitError E_APPLY when the root or the name of the keys is unusable. */
+/** Throws a CloudinitError (E_APPLY) if `root` cannot be used or `sshKeyName` is invalid. */
 export function rootTarget(options: RootTargetOptions): Target {
   const { units, sshKeyName = 'coreos-cloudinit' } = options;
   checkSetName(sshKeyName);
@@ -82,7 +83,10 @@ function checkSetName(name: string): void {
   throw new CloudinitError('E_APPLY', `"${name}" is not a valid name for a set of SSH keys`);
 }
 
-/** A slip would rewrite it; links to it count. */
+/**
+ * Whether `root` is the real `/` (or a link to it) of a machine that is not CoreOS. A typo must not
+ * reconfigure a developer's laptop.
+ */
 function isLaptop(root: string): boolean {
   const [own, machine] = [statSync(root), statSync('/')];
   return own.dev === machine.dev && own.ino === machine.ino && !existsSync(coreosFolder);
@@ -119,7 +123,10 @@ class Files implements RootFiles {
     if (owner !== '') this.#changeOwner(folder, owner);
   }
 
-  /** Where a file of this path goes; its parents are made (0755) and are folders. */
+  /**
+   * Resolves `path` under the root and creates its missing parent directories (mode 0755). Throws
+   * if a parent is not a directory.
+   */
   place(path: string): string {
     const target = resolveBelow(this.#root, path, { followLast: false });
     if (target === this.#root) {
@@ -141,8 +148,9 @@ class Files implements RootFiles {
   }
 
   /**
-   * Written beside its place and renamed onto it, unless it is there as it should be: systemd need not
-   * read it again then. The answer is what is wrong with the owner.
+   * Writes to a temporary file and renames it into place. A file that is already up to date is left
+   * alone, so that systemd need not reload it. Returns a problem message if the owner could not be
+   * set.
    */
   write(path: string, bytes: Buffer | string, mode: number, owner = ''): string | undefined {
     const target = this.place(path);
@@ -164,7 +172,10 @@ class Files implements RootFiles {
     }
   }
 
-  /** A file that is mounted (an engine's /etc/hosts) cannot be replaced: it is rewritten. */
+  /**
+   * A bind-mounted file, such as a container's /etc/hosts, cannot be replaced by a rename, so it is
+   * overwritten in place.
+   */
   #moveOnto(target: string, staged: string, mode: number): void {
     try {
       renameSync(staged, target);
@@ -176,7 +187,7 @@ class Files implements RootFiles {
     }
   }
 
-  /** Names are those of the root's own tables. */
+  /** Resolves owner names with the passwd and group files under the root. */
   #changeOwner(path: string, owner: string): string | undefined {
     const ids = ownerIds(this, owner);
     if (ids === undefined) {
@@ -192,7 +203,7 @@ class Files implements RootFiles {
   }
 }
 
-/** A file of ours with this text and these rights. */
+/** Whether `path` is a regular file that the current user owns and that has this content and mode. */
 function holds(path: string, bytes: Buffer | string, mode: number): boolean {
   const now = lstatSync(path, { throwIfNoEntry: false });
   const isOurs = now?.isFile() === true && now.uid === process.getuid?.();

@@ -1,11 +1,14 @@
-// User-data that is a script: stored, and run as a unit of its own. (coreos-cloudinit 1.9.3, system/unit.go and
-// initialize/workspace.go)
+// Stores a user-data script and runs it as a transient unit. (coreos-cloudinit 1.9.3,
+// system/unit.go and initialize/workspace.go)
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import { randomPrng } from '@corral/kit';
 import type { Target } from './target.js';
 
-/** A script that comes again takes its old place; each run has a unit of its own. */
+/**
+ * The file name is a hash of the script, so running the same script again reuses its file. Each run
+ * gets a new unit.
+ */
 export async function runScript(
   text: string,
   workspace: string,
@@ -22,7 +25,7 @@ export async function runScript(
   }
   const unit = `coreos-cloudinit-${randomPrng().below(1e9)}.service`;
   const note = { path: posix.join(path, '../unit-name'), bytes: Buffer.from(unit) };
-  // Written also for a unit that does not start.
+  // Record the unit name first, so that the file exists even if the unit fails to start.
   await target.writeFile({ ...note, mode: 0o644, owner: '' });
   log(`Creating transient systemd unit '${unit}'`);
   await target.startScript(path, unit);

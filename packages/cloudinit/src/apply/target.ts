@@ -1,4 +1,5 @@
-// Where a plan is applied: a folder that stands for a root file system, or the machine itself.
+// The interface through which a plan is applied, either to a directory that acts as the root file
+// system or to the real machine.
 import type { UnitSetup } from '@corral/units';
 import type { UserConfig } from '../config/cloud-config.js';
 
@@ -6,7 +7,7 @@ export interface Target extends UnitSetup {
   setHostname(name: string): Promise<void>;
   /** Creates the user, or sets the password of one that exists. */
   ensureUser(user: UserConfig): Promise<'created' | 'exists'>;
-  /** They replace those of the same set; without a name it is the set of the user-data. */
+  /** Replaces the keys in the named key set. The default is the set that holds the user-data's keys. */
   authorizeKeys(user: string, keys: readonly string[], set?: string): Promise<void>;
   writeFile(file: {
     readonly path: string;
@@ -14,16 +15,16 @@ export interface Target extends UnitSetup {
     readonly mode: number;
     readonly owner: string;
   }): Promise<{ readonly problem: string | undefined }>;
-  /** Undefined when there is none. */
+  /** Resolves to undefined if the file does not exist. */
   readText(path: string): Promise<string | undefined>;
   hostname(): Promise<string>;
   mask(path: string): Promise<void>;
-  /** Removes a mask; a unit file with content stays, and the answer says so. */
+  /** Removes a mask. A unit file with content is left in place, and the result is 'refused'. */
   unmask(path: string): Promise<'done' | 'refused'>;
-  /** Only a machine has interfaces. */
+  /** Takes a network interface down. A directory target returns 'skipped'. */
   takeDown(name: string): Promise<'done' | 'missing' | 'skipped'>;
-  /** Only a machine has a kernel. */
+  /** Loads a kernel module. A directory target returns 'skipped'. */
   loadModule(name: string, options: readonly string[]): Promise<'done' | 'skipped'>;
-  /** Starts it as a unit, and does not wait for its end. Only a machine can. */
+  /** Starts the script as a unit without waiting for it to finish. Only the machine target implements this. */
   startScript?(path: string, unit: string): Promise<void>;
 }

@@ -1,8 +1,8 @@
-// The rules that the original does not have.
+// Advice rules: the checks that the original validator does not have.
 import type { Rule } from './rule.js';
 
 export const adviceRules = {
-  // The whole text
+  // The document as a whole
   'no-settings': {
     severity: 'warning',
     isToldAtBoot: true,

@@ -1,5 +1,5 @@
-// Advice that the original does not give: settings that are read as written, and
-// hardly mean what their author meant. Pure, as the validator.
+// Produces advice that the original does not give, about settings that are valid but probably not
+// what the author meant. Like the validator, it has no side effects.
 import type { Discovery } from '../config/discovery.js';
 import { etcd2Section } from '../config/etcd-settings.js';
 import type { CloudConfig } from '../config/cloud-config.js';
@@ -18,7 +18,7 @@ import { adviseOnUnits } from './unit-advice.js';
 import { adviseOnUnitTexts } from './unit-text-advice.js';
 import { adviseOnValues } from './value-advice.js';
 
-/** Sorted by place. */
+/** Returns the findings sorted by source position. */
 export function adviseOn(root: TreeNode, config: CloudConfig, text: string): Finding[] {
   const source = new Source(text);
   const coreos = valueOf(root, 'coreos');
@@ -44,7 +44,7 @@ export function adviseOn(root: TreeNode, config: CloudConfig, text: string): Fin
     .sort(byPlace);
 }
 
-/** `corral up` fills it in. */
+/** Reports a missing or unfilled discovery URL. `corral up` fills it in, but other machines need a real one. */
 function adviseOnDiscovery(discovery: Discovery, source: Source): Advice[] {
   const elsewhere = 'Corral fills this in for its own clusters; other machines need';
   if (discovery.kind === 'unfilled') {
@@ -77,7 +77,7 @@ function adviseOnOldEtcd(coreos: TreeNode | undefined, config: CloudConfig): Adv
   return [{ rule: 'old-etcd', at, message: `${what}, so they are translated for it`, hint }];
 }
 
-/** Sections never start anything on CoreOS; a node of Corral starts its store all the same. */
+/** On CoreOS, a section never starts its service. A Corral node starts etcd2 anyway. */
 function adviseOnStart(coreos: TreeNode | undefined, config: CloudConfig): Advice[] {
   const section = entryOf(coreos, config.isForOldEtcd ? 'etcd' : 'etcd2');
   const isStarted = config.units.some(
@@ -90,7 +90,7 @@ function adviseOnStart(coreos: TreeNode | undefined, config: CloudConfig): Advic
   return [{ rule: 'not-started', at: section.keyAt, message, hint }];
 }
 
-/** Any other unit may start it, and a script, too. */
+/** Stays silent if the unit name appears anywhere in the text, because another unit or a script may start it. */
 function adviseOnSection(section: MapEntry | undefined, unit: string, text: string): Advice[] {
   const isEmpty = section?.value.kind !== 'map' || section.value.entries.length === 0;
   if (section === undefined || isEmpty || text.includes(unit)) return [];
@@ -99,7 +99,7 @@ function adviseOnSection(section: MapEntry | undefined, unit: string, text: stri
   return [{ rule: 'not-started', at: section.keyAt, message, hint }];
 }
 
-/** fleet takes KEY=VALUE with commas between them, and skips the rest. */
+/** fleet expects comma-separated KEY=VALUE pairs and ignores anything else. */
 function adviseOnMetadata(fleet: TreeNode | undefined, source: Source): Advice[] {
   if (fleet === undefined) return [];
   return partsOf(fleet, 'metadata').flatMap(({ node, text }): Advice[] => {

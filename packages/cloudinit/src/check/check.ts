@@ -1,4 +1,5 @@
-// All that is to say about one user-data, as `corral up` takes it: what the original reports, and advice.
+// Checks user-data by the standards of `corral up`, combining the original validator's findings
+// with Corral's advice.
 import { parseUserData } from './parse.js';
 import type { ParseOptions, UserData } from './parse.js';
 import { textLines } from '../read/text-lines.js';
@@ -8,13 +9,16 @@ import type { RuleId } from './rules.js';
 
 export type Check = {
   readonly kind: UserData['kind'];
-  /** `corral up` takes it: no finding is an error. */
+  /** True if no finding is an error, so that `corral up` accepts the file. */
   readonly isValid: boolean;
-  /** By place, each matter once. */
+  /** Sorted by position, without duplicates. */
   readonly findings: readonly Finding[];
 };
 
-/** Rules whose findings are left out where one of the others has a finding at the same place. */
+/**
+ * Maps a rule to the rules that describe the same problem better. Its finding is dropped if one of
+ * them has a finding at the same position.
+ */
 const saidBetter: Partial<Record<RuleId, readonly RuleId[]>> = {
   'misplaced-key': ['unknown-key'],
   'discovery-url': ['unfilled-discovery', 'no-discovery'],
@@ -25,12 +29,12 @@ export function checkUserData(text: string, options: ParseOptions = {}): Check {
   return checkParsed(parseUserData(text, options), text);
 }
 
-/** The same for a text that is parsed already. */
+/** Like `checkUserData`, for text that has already been parsed. */
 export function checkParsed(data: UserData, text: string): Check {
   const lines = textLines(text);
   const findings = [...allFindings(data), ...foreign(data)].map((one) => ({
     ...one,
-    // An unknown key stops a boot, where the original only warns.
+    // An unknown key makes Corral refuse to boot, whereas the original only warns.
     severity: one.rule === 'unknown-key' ? ('error' as const) : one.severity,
     endColumn: one.endColumn ?? endOfWord(lines[one.line - 1] ?? '', one.column),
   }));
@@ -41,12 +45,12 @@ export function checkParsed(data: UserData, text: string): Check {
   };
 }
 
-/** The original's findings and advice: by place, each matter once. */
+/** Merges the original validator's findings with the advice, sorted by position and without duplicates. */
 export function allFindings(data: UserData): readonly Finding[] {
   const advice = data.kind === 'cloud-config' ? data.advice : [];
   const sorted = [...data.findings, ...advice].sort(byPlace);
   const all: Finding[] = [];
-  // Only those of one line can be about the same matter.
+  // Only findings on the same line can be duplicates, so deduplicate line by line.
   for (let begin = 0, end = 0; begin < sorted.length; begin = end) {
     while (end < sorted.length && sorted[end]?.line === sorted[begin]?.line) end += 1;
     const ofLine = sorted.slice(begin, end);
@@ -55,7 +59,7 @@ export function allFindings(data: UserData): readonly Finding[] {
   return all;
 }
 
-/** CoreOS takes these, and a cluster of Corral does not. */
+/** Reports an error for the kinds of user-data that CoreOS accepts but a Corral cluster does not. */
 function foreign({ kind }: UserData): readonly Finding[] {
   const what = { script: 'a script', ignition: 'an Ignition config', empty: 'empty' };
   if (kind === 'cloud-config' || kind === 'error') return [];
@@ -70,7 +74,8 @@ function foreign({ kind }: UserData): readonly Finding[] {
 }
 
 function withoutDoubles(findings: readonly Finding[]): Finding[] {
-  // One is about the key of a discovery address, the other about its value.
+  // 'unfilled-discovery' ignores the column, because it points at the URL, while the finding that
+  // it supersedes points at the key.
   const placeOf = ({ line, column }: Finding, rule: RuleId): string =>
     `${line}:${rule === 'unfilled-discovery' ? '' : column} ${rule}`;
   const rulesAt = new Set(findings.map((one) => placeOf(one, one.rule)));

@@ -1,4 +1,5 @@
-// A text that is another one than its first line says, or of which a part does not count.
+// Advice about the document as a whole: content that does not match its header, and parts that are
+// ignored.
 import type { MapEntry, MapNode, Position, TreeNode } from '../read/tree-node.js';
 import type { Advice } from './findings.js';
 import type { Source } from './source.js';
@@ -10,7 +11,7 @@ export function adviseOnDocument(root: TreeNode, source: Source): Advice[] {
   return [...adviseOnSecond(source), ...adviseOnKind(root, source), ...adviseOnTwice(root)];
 }
 
-/** Only the first document counts. */
+/** Only the first YAML document is read. */
 function adviseOnSecond({ lines }: Source): Advice[] {
   const isText = (line: string): boolean => !/^\s*(#|$)/.test(line);
   const begin = lines.findIndex((line) => isText(line) && !/^---/.test(line));
@@ -27,7 +28,7 @@ function adviseOnKind(root: TreeNode, source: Source): Advice[] {
   const { kind, at } = root;
   if (kind === 'null') return [];
   if (kind !== 'map') {
-    // A body without a single colon is valid YAML, and says nothing.
+    // A body without any colon is valid YAML, but contains no settings.
     const hint = 'write each setting as a key, a colon, a space and a value';
     const message = `this is a ${kind === 'list' ? 'list' : 'string'}, so the file has no settings`;
     return [{ rule: 'no-settings', at, message, hint }];
@@ -43,10 +44,11 @@ function adviseOnKind(root: TreeNode, source: Source): Advice[] {
   return [{ rule: 'other-config', at: { line: Math.max(1, line), column: 1 }, message, hint }];
 }
 
-/** Keys that come twice in one map. */
+/** Reports keys that appear more than once in the same map. */
 function adviseOnTwice(root: TreeNode): Advice[] {
   const found: Advice[] = [];
-  // Where each key was seen last. One table serves all maps, of which a text may have thousands.
+  // The last occurrence of each key. All maps share this table, because a file may contain
+  // thousands of maps.
   const last = new Map<string, { map: MapNode; at: Position }>();
   const visit = (node: TreeNode): void => {
     if (node.kind === 'list') for (const item of node.items) visit(item);

@@ -1,5 +1,5 @@
-// Findings about a user-data, each with its place. Two ways to print it: the original's report
-// lines, and a picture of the line for people.
+// Findings about user-data, each with its source position, and their human-readable rendering as an
+// annotated source excerpt.
 import { escapeControls } from '@corral/kit';
 import { textLines } from '../read/text-lines.js';
 import type { Severity } from './rule.js';
@@ -9,17 +9,17 @@ import type { Span } from './source.js';
 export type Finding = {
   readonly rule: RuleId;
   readonly severity: Severity;
-  /** Counted from 1; 0 = the whole document. */
+  /** 1-based. 0 refers to the whole document. */
   readonly line: number;
   readonly column: number;
-  /** Behind the last character that is meant; absent where nobody has looked at the text. */
+  /** The column after the last character of the finding. Absent if the extent has not been determined. */
   readonly endColumn?: number;
-  /** The line that the original's report has: found by a search, or counted from 0. */
+  /** The line number in the original coreos-cloudinit's report, which comes from a text search or is 0-based. */
   readonly referenceLine: number;
   readonly message: string;
-  /** The original's words, where the message has better ones. */
+  /** The original coreos-cloudinit's wording, if `message` improves on it. */
   readonly referenceMessage?: string;
-  /** A likely cure. Lines after the first are text to paste. */
+  /** A suggested fix. Any lines after the first are text to paste. */
   readonly hint: string | undefined;
 };
 
@@ -27,13 +27,16 @@ export function byPlace(a: Finding, b: Finding): number {
   return a.line - b.line || a.column - b.column;
 }
 
-/** Up to this many places of one mistake are read one by one. */
+/** Up to this many identical findings are shown individually. */
 const equalPicturesMax = 20;
 
-/** A finding for people to read, and the lines of those that it stands for. */
+/** A finding to display. `others` holds the line numbers of the identical findings that it represents. */
 export type Shown = { readonly finding: Finding; readonly others: readonly number[] };
 
-/** Where more findings say the same, cure included, the first stands for all. */
+/**
+ * If more than `identicalFindingsShownMax` findings have the same message and hint, collapses them
+ * into the first one.
+ */
 export function shownFindings(findings: readonly Finding[]): readonly Shown[] {
   const groups = new Map<string, Finding[]>();
   const groupOf = findings.map((one) => {
@@ -50,11 +53,14 @@ export function shownFindings(findings: readonly Finding[]): readonly Shown[] {
   });
 }
 
-/** A longer line is shown in part: one line may have thousands of findings, and each would repeat all of it. */
+/**
+ * Longer lines are truncated, because one line may have thousands of findings, and each would
+ * repeat the whole line.
+ */
 const lineLengthMax = 2_000;
 const excerptLength = 160;
 
-/** An ellipsis replaces the first character of a part, so that columns stay in place. */
+/** The leading ellipsis replaces the first character of the excerpt, so that columns stay aligned. */
 function excerpt(line: string, from: number): string {
   if (line.length <= lineLengthMax) return line;
   const end = from + excerptLength;
@@ -62,7 +68,10 @@ function excerpt(line: string, from: number): string {
   return end < line.length ? `${part}…` : part;
 }
 
-/** File, line and column, the line before and the line itself with a mark below; then where else it is. */
+/**
+ * Renders the location and message, then the preceding and the offending line with carets
+ * underneath, then the lines of identical findings.
+ */
 export function renderPretty(
   finding: Finding,
   text: string,
@@ -101,14 +110,14 @@ export function renderPretty(
   return out.join('\n');
 }
 
-/** Behind the word that begins at this column; one character at least. */
+/** Returns the column after the word that starts at `column`. The word is at least one character long. */
 export function endOfWord(line: string, column: number): number {
   const word = /^[^\s:]+/.exec(line.slice(column - 1))?.[0] ?? '';
-  // The brackets that a value in one line stands in.
+  // Exclude trailing commas and the closing brackets of a flow collection.
   return column + Math.max(1, word.replace(/(?<![,\]}])[,\]}]+$/, '').length);
 }
 
-/** Tabs as one blank, so that the mark stands below its word; no control characters. */
+/** Replaces each tab with one space, so that the carets line up, and each control character with "?". */
 function visible(line: string): string {
   if (/^[ -~]*$/.test(line)) return line;
   return line.replaceAll('\t', ' ').replace(/\p{Cc}/gu, '?');

@@ -1,4 +1,4 @@
-// Users, keys and files that say less than their author thinks.
+// Advice about users, SSH keys, files and manage_etc_hosts values that do not have the intended effect.
 import { posix } from 'node:path';
 import type { Advice } from './findings.js';
 import { itemsOf, textOf } from './nodes.js';
@@ -33,7 +33,7 @@ function adviseOnFiles(files: readonly TreeNode[]): Advice[] {
       const message = `${real} also appears on line ${first}: this entry overrides it`;
       return [{ rule: 'file-given-twice', at, message, hint: 'remove one of them' }];
     }
-    // Two paths that a tool or a slip has joined.
+    // Detect two paths that a tool or a typo has concatenated, such as /etc/etc/hosts.
     const [, top = '', rest = ''] = /^(\/[^/]+)\/{1,2}(.*)$/.exec(path) ?? [];
     if (top === '' || !`/${rest}`.startsWith(`${top}/`)) return [];
     const message = `this path resolves to ${real}`;
@@ -60,13 +60,16 @@ function adviseOnUsers(users: readonly TreeNode[]): Advice[] {
   });
 }
 
-/** Those of CoreOS and of other systems alike. */
+/** Groups that exist on CoreOS or on other common systems. */
 const groups =
   'root bin daemon sys adm tty disk lp mem kmem wheel floppy mail news uucp man cron console audio cdrom dialout ' +
   'tape video cdrw usb users utmp nogroup nobody sudo docker core kvm input render staff games systemd-journal ' +
   'systemd-network systemd-resolve systemd-timesync etcd fleet rkt rkt-admin';
 
-/** A user with another one is not made. Each user has a group of the same name for those behind it. */
+/**
+ * A user with an unknown group is not created. Each user adds a group of the same name, which later
+ * users may join.
+ */
 function adviseOnGroups(users: readonly TreeNode[]): Advice[] {
   const known = new Set(groups.split(' '));
   return users.flatMap((user) => {
@@ -84,7 +87,10 @@ function adviseOnGroups(users: readonly TreeNode[]): Advice[] {
   });
 }
 
-/** Also where no cloud-config has keys: the mistake stays when they are put in their place. */
+/**
+ * Checks ssh_authorized_keys at any depth, even where it is misplaced, because an invalid key stays
+ * invalid once it is moved.
+ */
 function adviseOnKeysBelow(node: TreeNode): Advice[] {
   if (node.kind === 'list') return node.items.flatMap(adviseOnKeysBelow);
   if (node.kind !== 'map') return [];

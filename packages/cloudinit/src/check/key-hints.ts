@@ -1,10 +1,10 @@
-// Hints for findings of the validator: where a key belongs, what a value should look like.
+// Hints for the validator's findings: where a key belongs, and what a value should look like.
 import { decimalAsMode, lookalike } from './value-advice.js';
 import { cloudConfigSchema } from '../config/schema.js';
 import type { Schema } from '../config/schema.js';
 import type { TreeNode } from '../read/tree-node.js';
 
-/** Keys of Container Linux Configs, and where a cloud-config has the same. */
+/** Container Linux Config keys, with hints that name their cloud-config equivalents. */
 const containerLinux: ReadonlyMap<string, string> = new Map([
   ['passwd', 'a cloud-config uses "users:" at the top level'],
   ['systemd', 'a cloud-config uses "units:" under "coreos:"'],
@@ -18,7 +18,7 @@ const renamed: ReadonlyMap<string, string> = new Map([
   ['peer_addr', 'initial-advertise-peer-urls'],
   ['peer_bind_addr', 'listen-peer-urls'],
 ]);
-/** Keys of cloud-init on other systems; the last line has those of its users. */
+/** Keys that cloud-init supports on other systems. The last line lists the keys of its `users` entries. */
 const otherSystems = new Set(
   (
     'apt bootcmd chpasswd disk_setup fs_setup groups locale mounts ntp package_update ' +
@@ -27,7 +27,10 @@ const otherSystems = new Set(
   ).split(' '),
 );
 
-/** Where each key belongs, by its path; keys of many places are in none of them. */
+/**
+ * The paths of the sections in which each key is valid. A key that is valid in more than two
+ * sections gets no hint.
+ */
 const places = placesBelow(cloudConfigSchema, []);
 
 function placesBelow(
@@ -38,14 +41,14 @@ function placesBelow(
   if (schema.kind === 'list') return placesBelow(schema.of, path, found);
   if (schema.kind !== 'map') return found;
   for (const [key, value] of schema.keys) {
-    // Corral has no etcd 0.4 to recommend.
+    // Never recommend the `etcd` section, because Corral does not run etcd 0.4.
     if (path[1] !== 'etcd') found.set(key, [...(found.get(key) ?? []), path]);
     placesBelow(value, [...path, key], found);
   }
   return found;
 }
 
-/** Where a key that is not known below `parent` belongs; that is undefined at the left edge. */
+/** Suggests where a key belongs that is unknown under `parent`. `parent` is undefined at the top level. */
 export function placeHint(key: string, parent: string | undefined): string | undefined {
   const other = parent === undefined ? containerLinux.get(key) : undefined;
   if (other !== undefined) return other;
@@ -66,7 +69,7 @@ function nameOf(path: readonly string[]): string {
   return `"${path.map((key) => `${key.replaceAll('_', '-')}:`).join(' ')}"`;
 }
 
-/** `firstChar` is the first character behind the key. */
+/** `firstChar` is the first character of the source text after the key. */
 export function typeHint(node: TreeNode, schema: Schema, begin: string | undefined): string {
   if (node.kind === 'null') {
     return begin === '#' ? 'it is empty: "#" starts a comment' : 'it is empty';
@@ -92,7 +95,7 @@ const wanted: Readonly<Record<Schema['kind'], string>> = {
   map: 'write keys with values, such as "name: a"',
 };
 
-/** For a value that does not match its pattern. */
+/** Returns a hint for a value that does not match its key's pattern. */
 export function valueHint(key: string, text: string, pattern: RegExp): string | undefined {
   if (key === 'permissions') {
     const mode = decimalAsMode(text);

@@ -1,14 +1,14 @@
-// Small questions to the tree that several advisers ask.
+// Accessors for the YAML tree that the advice modules share.
 import { valueOf } from '../read/tree.js';
 import type { TreeNode } from '../read/tree-node.js';
 
-/** The maps in a list. */
+/** Returns the items of the list under `key` that are maps. */
 export function itemsOf(node: TreeNode | undefined, key: string): readonly TreeNode[] {
   const list = valueOf(node, key);
   return list?.kind === 'list' ? list.items.filter(({ kind }) => kind === 'map') : [];
 }
 
-/** Empty where there is none. */
+/** Returns the text of the scalar under `key`, or '' if there is none. */
 export function textOf(node: TreeNode | undefined, key: string): string {
   const value = valueOf(node, key);
   return value?.kind === 'scalar' ? value.text : '';

@@ -1,4 +1,4 @@
-// What is in user-data: the config, if it is one, and all that is wrong.
+// Parses user-data: determines its kind, decodes it if it is a cloud-config, and collects all findings.
 import type { CloudConfig } from '../config/cloud-config.js';
 import { decode } from '../config/config.js';
 import type { Release } from '../config/schema.js';
@@ -19,30 +19,30 @@ export type UserData =
   | {
       readonly kind: 'cloud-config';
       readonly config: CloudConfig;
-      /** The original reports these. */
+      /** The findings that the original coreos-cloudinit also reports. */
       readonly findings: readonly Finding[];
-      /** It does not report these: warnings for people, which never make a config invalid. */
+      /** Additional warnings that the original does not report. They never make a config invalid. */
       readonly advice: readonly Finding[];
     }
-  /** Known, and not applied by this package. */
+  /** These kinds are recognized, but not parsed any further. */
   | { readonly kind: 'script'; readonly findings: readonly Finding[] }
   | { readonly kind: 'ignition'; readonly findings: readonly Finding[] }
   | { readonly kind: 'empty'; readonly findings: readonly Finding[] }
   | { readonly kind: 'error'; readonly findings: readonly Finding[]; readonly isYaml: boolean };
 
 export type ParseOptions = {
-  /** The release of the original by whose rules the findings are made. */
+  /** The coreos-cloudinit release whose validation rules apply. */
   readonly rules?: Release;
-  /** Those of readUserData. */
+  /** The notes returned by `readUserData`. */
   readonly notes?: readonly Note[];
-  /** False where nobody reads the hints of findings: many are left out, and it takes less time. */
+  /** Set to false if the hints of findings are not needed. Many are then omitted, which saves time. */
   readonly withHints?: boolean;
 };
 
 /**
- * Reads user-data and says all that is wrong with it; never throws. Substitute addresses before
- * (substitute.ts). The kind is told by the first line.
- * (coreos-cloudinit 1.9.3, initialize/user_data.go)
+ * Parses user-data and reports everything that is wrong with it. Never throws. The first line
+ * determines the kind. Callers substitute addresses first (substitute.ts). (coreos-cloudinit 1.9.3,
+ * initialize/user_data.go)
  */
 export function parseUserData(
   given: string,
@@ -66,13 +66,16 @@ export function parseUserData(
   let advice: readonly Finding[] | undefined;
   return {
     kind: 'cloud-config',
-    /** The original's report does not need it. */
+    /** Decoded lazily, because the original's report does not need the config. */
     get config() {
       config ??= decode(tree.root);
       return config;
     },
     findings: validateTree(tree.root, text, { release: rules, withHints }),
-    /** A third of the work, which the original's report and a boot do not need. */
+    /**
+     * Computed lazily, because advice is a third of the work, and neither the original's report nor
+     * a boot needs it.
+     */
     get advice() {
       advice ??= [
         ...[...savedNotes, ...notes].map(noteFinding),
@@ -88,7 +91,7 @@ function noHeader(text: string): Finding {
   return { ...failure('header', message, { line: 1, column: 1 }), hint: headerHint(text) };
 }
 
-/** For a text that is a cloud-config to its author. */
+/** Returns a hint if the text looks like an intended cloud-config with a missing or malformed header. */
 function headerHint(text: string): string | undefined {
   const lines = textLines(text);
   const line = lines.findIndex((one) => /^\W*cloud-config\b/i.test(one)) + 1;

@@ -1,21 +1,22 @@
-// The line numbers of the original's report. It does not ask its parser but searches the text for
-// something that looks like the key or the list item; where it finds nothing it says 0.
+// Reproduces the line numbers in the original coreos-cloudinit's report. The original does not get
+// positions from its parser. It searches the text for something that looks like the key or list
+// item, and reports line 0 if the search fails.
 import { textLines } from '../read/text-lines.js';
 
-/** A key as written, or the index of an item; undefined where no text could match. */
+/** A key as written in the source, or a list index. Undefined if no text could match. */
 export type PathPart = string | number | undefined;
 
-/** A part, below those that it is in. */
+/** The path to a node, as a linked list from the node to the root. */
 export type Path = {
   readonly part: PathPart;
   readonly above: Path | undefined;
-  /** Where it was found: all that it contains ask for it. */
+  /** Caches the line of this node, because the search for each descendant starts there. */
   referenceLine: number | undefined;
 };
 
-/** Finds the places of nodes the way coreos-cloudinit 1.9.3 does. */
+/** Finds the line of a node the way coreos-cloudinit 1.9.3 does. */
 export class ReferenceLines {
-  /** Lines, counted from 1 and rising, by what stands before their first colon. */
+  /** Maps the text before a line's first colon to the 1-based numbers of such lines, in ascending order. */
   readonly #keys = new Map<string, number[]>();
   readonly #hyphens: number[] = [];
 
@@ -38,7 +39,7 @@ export class ReferenceLines {
     }
   }
 
-  /** The line of the node that a path leads to, counted from 1; 0 when the search fails. */
+  /** Returns the 1-based line of the node at `path`, or 0 if the search fails. */
   lineOf(path: Path): number {
     path.referenceLine ??= this.#find(path);
     return path.referenceLine;
@@ -55,7 +56,7 @@ export class ReferenceLines {
   }
 }
 
-/** The index of the first of these rising lines that is not before `startLine`. */
+/** Binary search for the index of the first entry in the sorted `lines` that is at least `startLine`. */
 function firstFrom(lines: readonly number[], from: number): number {
   let low = 0;
   let high = lines.length;

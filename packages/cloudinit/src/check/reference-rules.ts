@@ -1,4 +1,4 @@
-// The rules of the original's report.
+// The rules of the original coreos-cloudinit validator (the reference implementation).
 import type { Rule } from './rule.js';
 
 export const referenceRules = {

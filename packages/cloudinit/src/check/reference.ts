@@ -1,11 +1,12 @@
-// The report of the original, which its program printed and its web service sent.
+// The validation report in the original coreos-cloudinit's format, as its command printed it and
+// its web service returned it.
 import type { UserData } from './parse.js';
 import type { Finding } from './findings.js';
 import type { Severity } from './rule.js';
 
 export type ReferenceEntry = {
   readonly kind: Severity;
-  /** As the original counted. */
+  /** The line number as the original reports it. */
   readonly line: number;
   readonly message: string;
 };
@@ -13,7 +14,7 @@ export type ReferenceEntry = {
 export function referenceEntries(data: UserData): readonly ReferenceEntry[] {
   const entries = data.findings.map(entryOf);
   if (data.kind !== 'error' || !data.isYaml) return entries;
-  // The original goes on with an empty document, and says so.
+  // After a YAML error, the original validates an empty document, which produces this extra warning.
   return [{ kind: 'warning', line: 0, message: 'incorrect type for "" (want struct)' }, ...entries];
 }
 

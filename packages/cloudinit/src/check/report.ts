@@ -1,4 +1,4 @@
-// The findings of a check, as JSON for other programs. Fields are only ever added.
+// The JSON report of a check, for other programs. Fields may be added, but never changed or removed.
 import type { Check } from './check.js';
 import type { Severity } from './rule.js';
 import type { RuleId } from './rules.js';
@@ -7,7 +7,7 @@ export type CheckedFile = { readonly file: string; readonly check: Check };
 
 export type CheckReport = {
   readonly schema: 1;
-  /** All files are. */
+  /** True if every file is valid. */
   readonly valid: boolean;
   readonly files: readonly {
     readonly file: string;
@@ -20,7 +20,7 @@ export type CheckReport = {
 export type ReportedFinding = {
   readonly severity: Severity;
   readonly rule: RuleId;
-  /** Lines and columns count from 1; `endColumn` is behind the last character. */
+  /** Lines and columns are 1-based. `endColumn` is exclusive. */
   readonly line: number;
   readonly column: number;
   readonly endColumn?: number;

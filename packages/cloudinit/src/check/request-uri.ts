@@ -1,7 +1,7 @@
-// Go's idea of a request URI, by which the validator judges discovery URLs. (net/url,
+// Go's definition of a request URI, which the validator uses to check discovery URLs. (net/url,
 // ParseRequestURI)
 
-/** True for "*", "/…" and SCHEME:REST with a sound authority. */
+/** True for "*", "/…" and SCHEME:REST with a valid authority. */
 export function isRequestUri(text: string): boolean {
   if (text === '*') return true;
   if (text === '' || /\p{Cc}/u.test(text)) return false;

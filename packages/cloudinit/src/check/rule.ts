@@ -1,12 +1,13 @@
-// A rule and its description.
+// The type that describes a validation rule.
 
 export type Severity = 'error' | 'warning' | 'info';
 
 export type Rule = {
   readonly severity: Severity;
   /**
-   * The node will not be what the file says, and nothing else tells it: a boot does. How stores find each
-   * other is planned and told there, and how units end. The other rules speak when a file is checked.
+   * Whether a boot reports this rule's findings. True if the node will differ from what the file
+   * says and nothing else would report that. A boot already has its own reports on etcd cluster
+   * formation and on failed units. The other rules are only reported when a file is checked.
    */
   readonly isToldAtBoot: boolean;
   readonly title: string;

@@ -1,4 +1,5 @@
-// Every rule that a finding can come from. The ids are stable: reports, code hosts and scripts name them.
+// All rules that can produce a finding. The IDs are stable, because reports, code hosting sites and
+// scripts refer to them.
 import { adviceRules } from './advice-rules.js';
 import { referenceRules } from './reference-rules.js';
 import type { Rule } from './rule.js';

@@ -1,4 +1,4 @@
-// The findings of a check, as SARIF 2.1.0, which code hosts show beside the lines of a change.
+// Formats the findings of a check as SARIF 2.1.0, which code hosting sites display inline in a diff.
 import { posix } from 'node:path';
 import type { Finding } from './findings.js';
 import type { Severity } from './rule.js';
@@ -58,7 +58,7 @@ const levels: Readonly<Record<Severity, Level>> = {
 };
 const ids: readonly string[] = Object.keys(rules);
 
-/** `version` is that of the program that reports. Files are named from the folder of the repository. */
+/** `version` is the version of the reporting tool. File names should be relative to the repository root. */
 export function sarifReport(files: readonly CheckedFile[], version: string): SarifReport {
   const driver = {
     name: 'corral',
@@ -97,7 +97,7 @@ function resultOf(finding: Finding, uri: string): SarifResult {
   };
 }
 
-/** A path as a reference that is relative where the path is. */
+/** Converts an absolute path to a file: URI, and a relative path to a relative URI reference. */
 function uriOf(file: string): string {
   const path = posix.normalize(file).split('/').map(encodeURIComponent).join('/');
   return path.startsWith('/') ? `file://${path}` : path;

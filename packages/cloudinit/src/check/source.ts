@@ -1,11 +1,11 @@
-// The text of a user-data by lines, and where in it a part of a value stands.
+// Gives access to the lines of the user-data, and locates substrings of values in them.
 import { textLines } from '../read/text-lines.js';
 import type { Position } from '../read/tree-node.js';
 
-/** A node of the tree, or whatever else has a place. */
+/** A tree node, or anything else that has a source position. */
 type Placed = { readonly at: Position };
 
-/** `endColumn` is behind the last character; absent where the word that begins there is meant. */
+/** `endColumn` is exclusive. If it is absent, the span covers the word that starts at this position. */
 export type Span = Position & { readonly endColumn?: number };
 
 export class Source {
@@ -17,7 +17,7 @@ export class Source {
     this.#lines = textLines(text);
   }
 
-  /** Counted from 1. */
+  /** Returns the line with this 1-based number. */
   line(number: number): string {
     return this.#lines[number - 1] ?? '';
   }
@@ -26,12 +26,15 @@ export class Source {
     return this.#lines;
   }
 
-  /** A part of a value that stands in one line; else where the value begins. */
+  /** Locates `substring` on the first line of a value. Falls back to the start of the value. */
   partOf({ at }: Placed, part: string): Span {
     return this.#find(at, at.column - 1, part) ?? at;
   }
 
-  /** A part of the nth line of a text in a block; other texts have no lines of their own here. */
+  /**
+   * Locates `substring` on line `line` of a literal block scalar (`|`). For other scalar styles,
+   * whose lines do not map to source lines, returns the start of the value.
+   */
   inBlock({ at }: Placed, line: number, part: string): Span {
     if (!this.line(at.line).startsWith('|', at.column - 1)) return at;
     const place = { line: at.line + line, column: 1 };

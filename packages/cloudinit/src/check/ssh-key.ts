@@ -1,16 +1,16 @@
-// Whether a line is a public key of SSH. (sshd(8), AUTHORIZED_KEYS FILE FORMAT)
+// Validates OpenSSH public key lines. (sshd(8), AUTHORIZED_KEYS FILE FORMAT)
 
 const type = /^(ssh-(rsa|dss|ed25519)|ecdsa-sha2-nistp\d+|sk-.*)$/;
-/** `from="10.0.0.0/8",no-pty `, which may stand in front of a key. */
+/** Matches the options that may precede a key, such as `from="10.0.0.0/8",no-pty `. */
 const options =
   /^(?=(?:no-|permit|restrict|command=|from=|environment=|principals=|tunnel=|expiry-time=|cert-authority|verify-required|pty|user-rc|(?:agent|port|x11)-forwarding))(?:[^\s"]|"(?:\\.|[^"\\])*")+\s+/i;
 
-/** Type, data and the words of the comment, without the options in front. */
+/** Returns the key type, the base64 data and the words of the comment, without any leading options. */
 export function keyFields(key: string): readonly string[] {
   return key.trim().replace(options, '').split(/\s+/);
 }
 
-/** Why a line is no OpenSSH public key; undefined when it is one. */
+/** Returns the reason why `key` is not an OpenSSH public key, or undefined if it is valid. */
 export function whyNoKey(key: string): string | undefined {
   const [name = '', data = ''] = keyFields(key);
   if (!type.test(name)) return `"${name}" is not a key type`;
@@ -26,7 +26,7 @@ export function whyNoKey(key: string): string | undefined {
   return undefined;
 }
 
-/** The data are fields, each behind its length. (RFC 4253, 6.6) */
+/** The key data is a sequence of length-prefixed fields. (RFC 4253, 6.6) */
 function endOfField(bytes: Buffer, start: number): number {
   return bytes.length < start + 4 ? Infinity : start + 4 + bytes.readUInt32BE(start);
 }

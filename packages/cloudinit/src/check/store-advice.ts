@@ -1,5 +1,5 @@
-// Settings of etcd2 that contradict each other: etcd2 refuses them, or tells others what does not work.
-// (etcd 2.3, etcdmain)
+// Advice about contradictory etcd2 settings, which make etcd2 fail to start or advertise URLs that
+// do not work. (etcd 2.3, etcdmain)
 import { entryOf, valueOf } from '../read/tree.js';
 import type { TreeNode } from '../read/tree-node.js';
 import type { Advice } from './findings.js';
@@ -47,7 +47,6 @@ function advice(rule: RuleId, at: Span, message: string, hint?: string): Advice 
   return { rule, at, message, hint };
 }
 
-/** Where a key stands. */
 function keyAt({ section }: Store, key: string): Span {
   return entryOf(section, key)?.keyAt ?? section.at;
 }
@@ -82,7 +81,7 @@ function adviseOnPorts({ listenClient, listenPeer }: Store): Advice[] {
     const before = all[first];
     if (before === undefined) return [];
     const isOneList = first < listenClient.length === i < listenClient.length;
-    // 0.0.0.0 stands for each address.
+    // 0.0.0.0 covers every address, so the more specific URL is the redundant one.
     const needless = isEverywhere(url) ? before : url;
     const hint = isOneList
       ? `remove ${before.text === url.text ? 'one of them' : needless.text}`
@@ -147,7 +146,7 @@ function adviseOnMembers({ section, source, members, isProxy }: Store): Advice[]
   return [advice('even-members', first.url.at, message, hint)];
 }
 
-/** A proxy that listens at the address of a member asks itself. */
+/** A proxy that listens on a member's address would forward requests to itself. */
 function adviseOnProxy({ members, listenClient }: Store): Advice[] {
   for (const { name, url } of members) {
     const own = listenClient.find((one) => one.port === url.port && isSamePlace(one, url));
@@ -165,7 +164,7 @@ function adviseOnName(store: Store): Advice[] {
   const names = [...new Set(members.map((one) => one.name))];
   if (names.length === 0 || /[$<{%]/.test(name) || source.text.includes('ETCD_NAME')) return [];
   if (name === '') {
-    // CoreOS names a member by its machine.
+    // By default, CoreOS uses the machine ID as the member name.
     if (names.some((one) => /^[0-9a-f]{32}$/.test(one))) return [];
     const message = 'this member has no name: etcd2 cannot find itself in initial-cluster';
     const hint = `add name: ${names.join(' or ')}`;
@@ -185,13 +184,13 @@ function adviseOnName(store: Store): Advice[] {
   return [advice('member-url', other.at, message, 'write the same URL in both places')];
 }
 
-/** A variable may stand for any address. */
+/** A host that contains a variable may match any address. */
 function mayBeSame(a: StoreUrl, b: StoreUrl): boolean {
   const isOpen = [a, b].some(({ host }) => /[$<{%]/.test(host)) && a.host !== b.host;
   return a.scheme === b.scheme && a.port === b.port && (isOpen || a.host === b.host);
 }
 
-/** An advertised URL has to lead to this machine. A single member has no others to tell. */
+/** An advertised URL must be reachable from other machines. That does not matter in a single-member cluster. */
 function adviseOnTold({ members, client, peer }: Store): Advice[] {
   if (members.length === 1) return [];
   const bad = [...client, ...peer].filter((url) => isLocal(url) || isEverywhere(url));

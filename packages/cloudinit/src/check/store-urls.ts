@@ -1,4 +1,4 @@
-// The URLs and members in a section for etcd2, with their places.
+// Parses the URLs and members in the etcd2 section, with their source positions.
 import { valueOf } from '../read/tree.js';
 import type { TreeNode } from '../read/tree-node.js';
 import type { Source, Span } from './source.js';
@@ -15,12 +15,12 @@ export type Member = { readonly name: string; readonly url: StoreUrl };
 
 const pattern = /^(https?):\/\/(\[[^\]]*\]|[^/:]*)(?::(\d+))?\/?$/i;
 
-/** Leaves out what is no URL. */
+/** Skips entries that are not URLs. */
 export function urlsOf(section: TreeNode, key: string, source: Source): readonly StoreUrl[] {
   return partsOf(section, key).flatMap(({ node, text }) => urlOf(text, node, source, text));
 }
 
-/** The NAME=URL of initial-cluster. */
+/** Parses the NAME=URL entries of initial-cluster. */
 export function membersOf(section: TreeNode, source: Source): readonly Member[] {
   return partsOf(section, 'initial_cluster').flatMap(({ node, text }) => {
     const equals = text.indexOf('=');
@@ -32,18 +32,18 @@ export function membersOf(section: TreeNode, source: Source): readonly Member[] 
 
 type Part = { readonly node: TreeNode; readonly text: string };
 
-/** The parts of a list with commas. */
+/** Splits the comma-separated value under `key` into its entries. */
 export function partsOf(section: TreeNode, key: string): readonly Part[] {
   const node = valueOf(section, key);
   if (node?.kind !== 'scalar') return [];
-  // A backslash at the end is told elsewhere.
+  // Drop a trailing backslash, which another rule reports.
   const parts = node.text
     .split(',')
     .map((text) => ({ node, text: text.trim().replace(/\\$/, '').trimEnd() }));
   return parts.filter(({ text }) => text !== '').slice(0, partsMax);
 }
 
-/** A cluster has some members; each part costs a search in its line. */
+/** Real clusters have few members, and each entry costs a search of its source line. */
 const partsMax = 100;
 
 function urlOf(text: string, node: TreeNode, source: Source, part: string): readonly StoreUrl[] {
@@ -52,7 +52,7 @@ function urlOf(text: string, node: TreeNode, source: Source, part: string): read
   return [{ text, scheme: scheme.toLowerCase(), host, port, at: source.partOf(node, part) }];
 }
 
-/** A node listens there at each of its addresses. */
+/** A wildcard host makes the node listen on all of its addresses. */
 export function isEverywhere({ host }: StoreUrl): boolean {
   return host === '0.0.0.0' || host === '[::]';
 }
@@ -61,7 +61,7 @@ export function isLocal({ host }: StoreUrl): boolean {
   return host === 'localhost' || host === '[::1]' || host.startsWith('127.');
 }
 
-/** Both cannot be listened on. */
+/** Whether the two URLs conflict, so that a process cannot listen on both. */
 export function isSamePlace(a: StoreUrl, b: StoreUrl): boolean {
   return a.port === b.port && (a.host === b.host || isEverywhere(a) || isEverywhere(b));
 }

@@ -1,4 +1,4 @@
-// Units of a cloud-config: names, units that come twice, and units that nothing starts.
+// Advice about the units of a cloud-config: invalid names, duplicates, and units that nothing starts.
 import { isFileName } from '@corral/units';
 import type { Advice } from './findings.js';
 import { isOn, itemsOf, textOf } from './nodes.js';
@@ -7,7 +7,7 @@ import type { TreeNode } from '../read/tree-node.js';
 
 const unitName =
   /\.(service|socket|target|timer|path|mount|automount|swap|slice|scope|device|network|netdev|link)$/;
-/** CoreOS ships them and starts them itself, also with another text. */
+/** Units that CoreOS ships and starts by itself, even if the config replaces their content. */
 const shipped =
   /^(systemd-|sshd|docker|early-docker|containerd|etcd2?\.|fleet\.|flanneld\.|locksmithd|update-engine|ntpd|user-)/;
 const fileNameHint = 'use a file name without "/"';
@@ -32,14 +32,13 @@ export function adviseOnUnits(root: TreeNode, text: string): Advice[] {
   });
 }
 
-/** Something else in the file speaks of the unit, or is there to start it. */
+/** Whether the file mentions the unit elsewhere, or has a timer, path or socket unit that activates it. */
 function isNamedAmong(name: string, named: ReadonlyMap<string, number>): boolean {
   const stem = name.replace(/\.\w+$/, '');
   const starters = ['timer', 'path', 'socket'].map((kind) => `${stem}.${kind}`);
   return (named.get(name) ?? 0) > 1 || starters.some((other) => other !== name && named.has(other));
 }
 
-/** How often each word stands in the text. */
 function wordsOf(text: string): ReadonlyMap<string, number> {
   const found = new Map<string, number>();
   for (const [word] of text.matchAll(/[\w@.:\\-]+/g)) found.set(word, (found.get(word) ?? 0) + 1);
@@ -79,7 +78,7 @@ function adviseOnDropIn(unit: string, dropIn: TreeNode): Advice[] {
   return [{ rule: 'drop-in', at, message, hint: `write ${name.replace(/\.\w+$/, '')}.conf` }];
 }
 
-/** A text and a command for it may stand apart. */
+/** It is valid for one entry to give a unit's content and another to give its command. */
 function adviseOnSecond(unit: TreeNode, before: TreeNode): Advice[] {
   const name = textOf(unit, 'name');
   const [content, known] = [textOf(unit, 'content'), textOf(before, 'content')];
@@ -103,7 +102,7 @@ function adviseOnSecond(unit: TreeNode, before: TreeNode): Advice[] {
   return [{ rule: 'unit-repeated', at, message: `${where}, with the same ${what}`, hint }];
 }
 
-/** `isReferenced` says that something else in the file may start it. */
+/** `isReferenced` tells whether something else in the file may start the unit. */
 function adviseOnStart(unit: TreeNode, name: string, isNamed: (name: string) => boolean): Advice[] {
   const enable = entryOf(unit, 'enable');
   const [isEnabled, command] = [isOn(unit, 'enable'), textOf(unit, 'command')];

@@ -1,4 +1,5 @@
-// The texts of units, wherever a cloud-config has them: in units, in drop-ins, and in files.
+// Advice about the content of systemd units, wherever it appears in a cloud-config: in units,
+// drop-ins or write_files.
 import { checkUnitText } from '@corral/units';
 import type { UnitFlaw } from '@corral/units';
 import { placeholderInUnit } from '../config/placeholders.js';
@@ -14,7 +15,7 @@ type UnitText = {
   readonly name: string;
   readonly node: TreeNode;
   readonly text: string;
-  /** Nothing else belongs to the unit. */
+  /** True if this text is the entire unit, with no drop-ins. */
   readonly isWhole: boolean;
 };
 
@@ -45,7 +46,7 @@ function inUnits(root: TreeNode): readonly UnitText[] {
   });
 }
 
-/** Files in the folders of systemd, and those that are for fleet. */
+/** Collects the drop-ins in systemd's directories, and the unit files at any path, which may be meant for fleet. */
 function inFiles(root: TreeNode): readonly UnitText[] {
   return itemsOf(root, 'write_files').flatMap((file) => {
     const content = valueOf(file, 'content');
@@ -69,7 +70,7 @@ function adviseOnText({ name, node, text, isWhole }: UnitText, source: Source): 
     const message = '">" folds the lines of this unit into one line';
     return [{ rule: 'unit-line', at: node.at, message, hint: 'use "|" instead' }];
   }
-  // Nearly all texts have none.
+  // Check the whole text first, because almost no unit contains a placeholder.
   const lines = placeholderInUnit(text) === undefined ? [] : text.split('\n');
   const unfilled = lines.flatMap((line, i): Advice[] => {
     const part = placeholderInUnit(line);
@@ -90,11 +91,14 @@ function adviseOnText({ name, node, text, isWhole }: UnitText, source: Source): 
   return [...unfilled, ...flaws.filter(({ at }) => !told.has(at.line))];
 }
 
-/** Units of CoreOS that timers of people may start, too. */
+/** Units that ship with CoreOS, which a user's timer may also start. */
 const shipped =
   /^(systemd-|docker|etcd|fleet|flannel|locksmith|update-engine|sshd|logrotate|fstrim)/;
 
-/** A timer alone is refused: it starts the unit of its name, unless it names another. */
+/**
+ * systemd rejects a timer whose unit is missing. A timer starts the service of the same name,
+ * unless Unit= names another.
+ */
 function adviseOnTimers(root: TreeNode, texts: readonly UnitText[]): readonly Advice[] {
   const named = itemsOf(valueOf(root, 'coreos'), 'units').map((unit) => textOf(unit, 'name'));
   const known = new Set([...named, ...texts.map(({ name }) => name)]);
@@ -112,7 +116,7 @@ function adviseOnTimers(root: TreeNode, texts: readonly UnitText[]): readonly Ad
   });
 }
 
-/** Files of the config that a unit runs, and that nobody may execute. */
+/** Reports files in write_files that a unit runs but that have no execute permission. */
 function adviseOnPrograms(
   root: TreeNode,
   texts: readonly UnitText[],

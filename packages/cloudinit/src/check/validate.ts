@@ -1,5 +1,5 @@
-// The validator: rules in the original's order, findings sorted by line. Pure; no file, no network.
-// (coreos-cloudinit 1.9.3, config/validate)
+// The validator. It applies the rules in the original's order and sorts the findings by line,
+// without any file or network access. (coreos-cloudinit 1.9.3, config/validate)
 import { posix } from 'node:path';
 import { nearestName } from '@corral/kit';
 import { contentDecoder } from '../read/content.js';
@@ -18,22 +18,22 @@ import { entryOf } from '../read/tree.js';
 import { textLines } from '../read/text-lines.js';
 import type { MapNode, Position, TreeNode } from '../read/tree-node.js';
 
-/** To look for a similar key takes time: only so many different unknown keys of a section get it. */
+/** Searching for a similar key is slow, so only this many distinct unknown keys per section get a suggestion. */
 const hintsMax = 100;
 const keyLengthMax = 64;
 
 type Words = { readonly message: string; readonly hint: string | undefined };
 
-/** A key or an item, with those that it is in. */
+/** The path and source position of a key or list item. */
 type Place = Path & { readonly at: Position };
 
 export type ValidateOptions = {
   readonly release: Release;
-  /** False leaves out the hints of keys and types, which take longer than all else. */
+  /** Set to false to omit the hints for unknown keys and wrong types, which take longer than everything else. */
   readonly withHints: boolean;
 };
 
-/** All findings about a document; one that is no map counts as an empty config. */
+/** Returns all findings for a document. A root that is not a map counts as an empty config. */
 export function validateTree(
   root: TreeNode,
   text: string,
@@ -51,10 +51,13 @@ class Validator {
   readonly findings: Finding[] = [];
   readonly #text: string;
   readonly #withHints: boolean;
-  /** Made for the first finding: most files have none. */
+  /** Created on the first finding, because most files have none. */
   #lines: ReferenceLines | undefined;
   readonly #decode = contentDecoder();
-  /** By the keys that a section knows: a text with many unknown keys repeats the same few. */
+  /**
+   * Caches the message and hint of each unknown key, per section schema. A file with many unknown
+   * keys usually repeats the same few.
+   */
   readonly #unknown = new Map<ReadonlyMap<string, Schema>, Map<string, Words>>();
 
   constructor(text: string, withHints: boolean) {
@@ -128,7 +131,10 @@ class Validator {
     }
   }
 
-  /** The character that a value begins with; for none, what stands behind its key. */
+  /**
+   * Returns the first source character of a value. For a null value, returns the first character
+   * after the key and its colon.
+   */
   #beginOf({ kind, at: own }: TreeNode, { at }: Place): string | undefined {
     const lines = textLines(this.#text);
     if (kind !== 'null') return lines[own.line - 1]?.[own.column - 1];
@@ -136,7 +142,7 @@ class Validator {
     return line.replace(/^[^\s:]+\s*:\s*/, '')[0];
   }
 
-  /** Looks at the etcd section only, as the original does. */
+  /** Like the original, checks only the `etcd` section. */
   checkDiscovery(root: TreeNode): void {
     const coreos = entryOf(root, 'coreos');
     const etcd = entryOf(coreos?.value, 'etcd');
@@ -174,7 +180,7 @@ class Validator {
       }
     }
     if (target?.value.kind !== 'scalar' || !/^\/(?:.*\/)?usr/s.test(target.value.text)) return;
-    // Go's path.Clean knows no "//" at the beginning.
+    // Collapse leading slashes, as Go's path.Clean does.
     const clean = posix.normalize(target.value.text).replace(/^\/+/, '/');
     if (!posix.dirname(clean).startsWith('/usr')) return;
     const message = 'file cannot be written to a read-only filesystem';
@@ -202,7 +208,7 @@ class Validator {
   }
 }
 
-/** Without `knownKeys`, a key that is nearly right is not looked for. */
+/** If `knownKeys` is omitted, no similar key is suggested. */
 function keyHint(
   key: string,
   place: Place,
@@ -240,7 +246,7 @@ function fits(node: TreeNode, schema: Schema): boolean {
   }
 }
 
-/** The nearest one, in underscore form; undefined at the left edge. */
+/** Returns the nearest enclosing key, with underscores for hyphens, or undefined at the top level. */
 function keyAbove({ above }: Path): string | undefined {
   if (above === undefined) return undefined;
   return typeof above.part === 'string' ? above.part.replaceAll('-', '_') : keyAbove(above);

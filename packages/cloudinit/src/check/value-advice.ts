@@ -1,5 +1,5 @@
-// Values that are read as written and hardly mean it: variables that are none, quotes of a word
-// processor, numbers for permissions, backslashes at the end of a line.
+// Advice about values that are valid but probably unintended: unknown variables, typographic
+// quotes, decimal permissions and trailing backslashes.
 import { findLookalike, nameCharacter } from '../read/characters.js';
 import { cloudConfigSchema } from '../config/schema.js';
 import type { Schema } from '../config/schema.js';
@@ -8,12 +8,12 @@ import type { Advice } from './findings.js';
 import type { Source } from './source.js';
 import type { ScalarNode, TreeNode } from '../read/tree-node.js';
 
-/** Texts of their own, and hashes: anything may stand in them. */
+/** Keys that hold free-form text or hashes, in which any character may appear. */
 const free = new Set(['content', 'passwd', 'gecos', 'ssh_authorized_keys', 'discovery']);
 /** Sections whose values become `Environment="NAME=VALUE"`. */
 const rendered = new Set(['etcd', 'etcd2', 'fleet', 'locksmith']);
 const variables = '$private_ipv4, $public_ipv4, $private_ipv6 and $public_ipv6';
-/** Modes that people mean. */
+/** File modes in common use. */
 const usualModes = new Set(
   '400 440 444 500 550 555 600 640 644 660 664 666 700 711 750 755 770 775 777'.split(' '),
 );
@@ -26,7 +26,7 @@ export function adviseOnValues(
 ): Advice[] {
   const key = path.at(-1) ?? '';
   if (node.kind === 'map') {
-    // Values below an unknown key do not count anyway.
+    // Skip unknown keys, whose values are ignored anyway.
     return node.entries.flatMap((entry) => {
       const known = schema.kind === 'map' ? schema.keys.get(entry.key) : undefined;
       if (known === undefined || free.has(entry.key)) return [];
@@ -49,12 +49,12 @@ export function adviseOnValues(
   return [{ at: part === undefined ? node.at : source.partOf(node, part), ...words }];
 }
 
-/** `part` is what is meant of the value. */
+/** `part` is the substring of the value that the advice points at. */
 type Words = Omit<Advice, 'at'> & { readonly part?: string };
 
 export const putValue = 'replace it with a value';
 
-/** The name of a character that looks like another one. */
+/** Returns the name of the first character in `text` that only looks like an ASCII character, if any. */
 export function lookalike(text: string): string | undefined {
   const found = findLookalike(text);
   return found === undefined ? undefined : nameCharacter(found);
@@ -93,10 +93,10 @@ function noVariable({ text }: ScalarNode): Words | undefined {
   };
 }
 
-/** YAML writers turn 0644 into 420, which is then read as 0420. */
+/** YAML serializers write 0644 as 420, which is then read as 0420. */
 function decimalMode({ text }: ScalarNode): Words | undefined {
   const meant = decimalAsMode(text);
-  // A number with an 8 or a 9 is no mode at all: the validator reports it.
+  // A number that contains 8 or 9 is not a valid mode, and the validator reports it.
   if (meant === undefined || usualModes.has(text) || /[89]/.test(text)) return undefined;
   return {
     rule: 'decimal-mode',
@@ -105,7 +105,10 @@ function decimalMode({ text }: ScalarNode): Words | undefined {
   };
 }
 
-/** The permissions that a decimal number stands for; undefined for unusual ones. */
+/**
+ * Converts a decimal number to the octal mode that it stands for. Returns undefined unless that is
+ * a common mode.
+ */
 export function decimalAsMode(text: string): string | undefined {
   const mode = /^\d{3}$/.test(text) ? Number(text).toString(8) : '';
   return usualModes.has(mode) ? mode : undefined;

@@ -1,12 +1,12 @@
-// A cloud-config as the program works with it.
+// The types of a decoded cloud-config.
 import type { Discovery } from './discovery.js';
 
 export type Assignment = { readonly variable: string; readonly value: string };
 
-/** Where keys of a user are fetched from when the config is applied. */
+/** Where a user's SSH keys are fetched from when the config is applied. */
 export type KeySource =
   | { readonly kind: 'github'; readonly user: string }
-  /** JSON as GitHub has it: a list of objects with `key`. */
+  /** The URL returns JSON in GitHub's format: a list of objects with a `key` field. */
   | { readonly kind: 'url'; readonly url: string };
 
 export type UserConfig = {
@@ -22,14 +22,14 @@ export type UserConfig = {
   readonly noLogInit: boolean;
   readonly shell: string;
   readonly sshAuthorizedKeys: readonly string[];
-  /** In the order in which they are fetched. */
+  /** Listed in the order in which they are fetched. */
   readonly keySources: readonly KeySource[];
   readonly line: number;
 };
 
 export type FileConfig = {
   readonly path: string;
-  /** As the config has it, still encoded. */
+  /** The raw content, not yet decoded according to `encoding`. */
   readonly content: Buffer;
   readonly owner: string;
   readonly permissions: string;
@@ -51,7 +51,7 @@ export type UnitConfig = {
   readonly command: string;
   readonly mask: boolean;
   readonly dropIns: readonly DropInConfig[];
-  /** Where the config has it, or the section that implies it; 0 for none. */
+  /** The line of the unit in the config, or of the section that implies the unit. 0 if there is neither. */
   readonly line: number;
 };
 
@@ -62,9 +62,9 @@ export type CloudConfig = {
   readonly writeFiles: readonly FileConfig[];
   readonly manageEtcHosts: string;
   readonly etcd: readonly Assignment[];
-  /** Without a section of its own: what that of etcd 0.4 says, in etcd2's words. */
+  /** If the config has no etcd2 section, these are the etcd 0.4 settings translated for etcd2. */
   readonly etcd2: readonly Assignment[];
-  /** The options of etcd2 come from a section for etcd 0.4. */
+  /** True if `etcd2` was translated from an etcd 0.4 section. */
   readonly isForOldEtcd: boolean;
   /** How etcd2 finds its cluster. */
   readonly discovery: Discovery;
@@ -74,6 +74,6 @@ export type CloudConfig = {
   readonly oem: ReadonlyMap<string, string>;
   readonly update: ReadonlyMap<string, string>;
   readonly units: readonly UnitConfig[];
-  /** Where the keys of the config and of `coreos` stand: `hostname`, `coreos.etcd2`. */
+  /** The line of each top-level key and each key under `coreos`, by names such as `hostname` and `coreos.etcd2`. */
   readonly lines: ReadonlyMap<string, number>;
 };

@@ -1,5 +1,5 @@
-// A typed config from the tree of its text. A value that does not fit is dropped, as in the original; the findings
-// say so.
+// Decodes a YAML tree into a typed config. As in the original, a value of the wrong type is
+// dropped. The validator reports it.
 import { valueOf } from '../read/tree.js';
 import type { TreeNode } from '../read/tree-node.js';
 import type { Assignment, CloudConfig, UserConfig } from './cloud-config.js';
@@ -14,7 +14,7 @@ import {
   locksmithOptions,
 } from './options.js';
 
-/** A config that sets nothing. */
+/** Returns a config with no settings. */
 export function emptyConfig(): CloudConfig {
   return decode({ kind: 'null', at: { line: 1, column: 1 } });
 }
@@ -96,7 +96,7 @@ function decodeUser(item: TreeNode): UserConfig {
   };
 }
 
-/** Options that are set, in the order of the table; zero values count as not set. */
+/** Returns the options that are set, in table order. Go zero values (0, false, "") count as unset. */
 function assignments(node: TreeNode | undefined, options: readonly Option[]): Assignment[] {
   const found: Assignment[] = [];
   for (const { key, type, variable } of options) {
@@ -132,7 +132,10 @@ function renderOption(
   }
 }
 
-/** The fewest digits that tell the number, in exponent form below 1e-4 and from 1e6 on. */
+/**
+ * Formats a number as Go does: with the fewest digits that identify it, and in exponent form below
+ * 1e-4 and from 1e6 up.
+ */
 export function goFloat(value: number): string {
   if (Number.isNaN(value)) return 'NaN';
   if (!Number.isFinite(value)) return value < 0 ? '-Inf' : '+Inf';

@@ -1,25 +1,32 @@
-// How a node's etcd2 finds its cluster by what the config says, and what was never filled in there.
+// Determines from the config how a node's etcd2 finds its cluster, and detects discovery URLs that
+// were never filled in.
 import { placeholderIn, unknownVariable } from './placeholders.js';
 import { entryOf, valueOf } from '../read/tree.js';
 import type { Position, TreeNode } from '../read/tree-node.js';
 
 export type Discovery =
-  /** The config has nothing for etcd2. */
+  /** The config has no etcd settings. */
   | { readonly kind: 'none' }
-  /** The members are named, or looked up in DNS. */
+  /** The members are listed in initial-cluster, or looked up in DNS. */
   | { readonly kind: 'static' }
   | { readonly kind: 'url'; readonly url: string }
-  /** `value` is as written; `problem` says in words what it lacks. */
+  /**
+   * The URL is a placeholder or incomplete. `value` is the URL as written, and `problem` describes
+   * what is wrong.
+   */
   | ({ readonly kind: 'unfilled'; readonly value: string; readonly problem: string } & Position)
-  /** Neither discovery nor initial-cluster: etcd2 cannot start. */
+  /** Neither discovery nor initial-cluster is set, so etcd2 cannot start. */
   | ({ readonly kind: 'missing' } & Position);
 
 const publicService = /^https?:\/\/discovery\.etcd\.io(?:\/|$)/;
-/** TOKEN, YOUR_TOKEN_HERE, your-token, xxxx; but not my-token, which somebody may have made. */
+/**
+ * Matches dummy tokens such as TOKEN, YOUR_TOKEN_HERE, your-token and xxxx, but not my-token, which
+ * could be real.
+ */
 const stopgap =
   /^(?:[A-Z_-]*(?:TOKEN|URL|HERE)[A-Z_-]*|(?:your|the|insert|put|replace|change)[-_].*|token|x{3,})$/;
 
-/** By the section of etcd2, or without one by that of etcd 0.4. */
+/** Reads the etcd2 section, or the etcd 0.4 section if there is no etcd2 section. */
 export function readDiscovery(coreos: TreeNode | undefined): Discovery {
   const name = ['etcd2', 'etcd'].find((one) => {
     const section = valueOf(coreos, one);
@@ -42,9 +49,9 @@ export function readDiscovery(coreos: TreeNode | undefined): Discovery {
   return { kind: 'missing', ...(key?.keyAt ?? { line: 1, column: 1 }) };
 }
 
-/** Says what a discovery URL lacks; undefined when it may be used. */
+/** Describes what is wrong with a discovery URL. Returns undefined if it is usable. */
 function unfilled(value: string): string | undefined {
-  // Addresses are put in before etcd2 sees them.
+  // Address variables are substituted before etcd2 sees the URL.
   const url = value.replace(/\$(?:public|private)_ipv[46]/g, '10.0.0.1');
   const part = placeholderIn(url) ?? unknownVariable(url) ?? (stopgap.test(url) ? url : undefined);
   if (part !== undefined) return `${part} was never filled in`;

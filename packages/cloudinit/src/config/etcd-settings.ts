@@ -1,5 +1,6 @@
-// The settings of etcd 0.4 as those of etcd2, the only etcd that there is. etcd2 itself takes the
-// old addresses as flags; here they become what a section of etcd2 would say.
+// Translates etcd 0.4 settings for etcd2, the only version that Corral runs. etcd2 itself accepts
+// the old address flags, but here they are converted to the settings that an etcd2 section would
+// have.
 import { etcd2Options } from './options.js';
 import type { Assignment } from './cloud-config.js';
 
@@ -10,7 +11,7 @@ const renamed: Readonly<Record<string, string>> = {
   ETCD_VERBOSE: 'ETCD_DEBUG',
 };
 
-/** Settings without an option in etcd2 (`peers`, sizes and delays of the old cluster) are left out. */
+/** Omits settings that etcd2 has no option for, such as `peers` and the old cluster size and delay settings. */
 export function etcd2FromEtcd(etcd: readonly Assignment[]): readonly Assignment[] {
   const old = new Map(etcd.map(({ variable, value }) => [variable, value]));
   const found = new Map([...addresses(old, '', '4001'), ...addresses(old, 'PEER_', '7001')]);
@@ -21,7 +22,7 @@ export function etcd2FromEtcd(etcd: readonly Assignment[]): readonly Assignment[
   });
 }
 
-/** A `coreos.etcd2` section that says the same, line by line. */
+/** Renders the settings as the YAML lines of a `coreos.etcd2` section. */
 export function etcd2Section(settings: readonly Assignment[]): readonly string[] {
   const lines = etcd2Options.flatMap(({ key, variable }) => {
     const value = settings.find((one) => one.variable === variable)?.value;
@@ -32,7 +33,10 @@ export function etcd2Section(settings: readonly Assignment[]): readonly string[]
   return ['  etcd2:', ...lines];
 }
 
-/** `addr` and `bind-addr` as URLs; who binds nothing listens everywhere, at the port of `addr`. */
+/**
+ * Converts `addr` and `bind-addr` to URLs. Without `bind-addr`, etcd2 listens on all interfaces, on
+ * the port of `addr`.
+ */
 function addresses(
   old: ReadonlyMap<string, string>,
   prefix: '' | 'PEER_',

@@ -1,12 +1,12 @@
-// The options of coreos.etcd, etcd2, fleet, flannel and locksmith: key, type, variable. Lines of a
-// rendered file appear in this order. (coreos-cloudinit 1.9.3, config package; the keys of users
-// and passwords, enable_pprof and strict_reconfig_check came with later releases and are taken,
-// too.)
+// The key, type and environment variable of each option in coreos.etcd, etcd2, fleet, flannel and
+// locksmith. Generated files list the variables in this order. (coreos-cloudinit 1.9.3, config
+// package. The username and password keys, enable_pprof and strict_reconfig_check are from later
+// releases, and are also accepted.)
 
 export type OptionType = 'string' | 'bool' | 'int' | 'float';
 
 export type Option = {
-  /** With underscores; hyphens are accepted for them. */
+  /** Spelled with underscores. A config may use hyphens instead. */
   readonly key: string;
   readonly type: OptionType;
   readonly variable: string;

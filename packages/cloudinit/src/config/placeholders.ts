@@ -1,6 +1,7 @@
-// Marks that people and tools leave in a template for others to fill in. No pattern goes over a text twice.
+// Detects template placeholders that were never filled in. The patterns avoid backtracking, so none
+// scans the text twice.
 
-/** An address of which only the end is known. */
+/** An IP address whose leading octets are masked with x, such as x.x.x.1. */
 const address = /\b[xX]{1,3}\.[xX]{1,3}\.[xX\d]{1,3}\.[xX\d]{1,3}\b/;
 const marks = anyOf([
   /<%[^%<>]*%>|<(?![\s=&(])[^<>]*>/, // ERB, <token>
@@ -9,16 +10,16 @@ const marks = anyOf([
   /%[A-Z][A-Z_]{2,}%|@@?[A-Za-z_]+@@?|__[A-Za-z]\w*?__/, // Windows, autoconf
   address,
 ]);
-/** A unit has shells, formats of Docker and specifiers in it: only what is none of these. */
+/** A stricter pattern for units, which must not match shell syntax, Docker format strings or systemd specifiers. */
 const marksInUnit = anyOf([
   /<%[^%<>]*%>|<(?:[A-Z][A-Z0-9_-]+|(?:your|my|insert)[-_ ]\w+|token)>/,
   /\{\{\s*[A-Za-z_][\w |-]*\}\}|\{%[^%{}]*%\}|@@[A-Za-z_]+@@/,
   address,
 ]);
-/** Addresses are put in by their names; everything else stays. */
+/** Matches any variable except the address variables, which are the only ones that are substituted. */
 const variable = /\$(?!(?:public|private)_ipv[46])(?:\{\w+\}|[A-Za-z_]\w*)/;
 
-/** The first placeholder in a value; undefined when there is none. */
+/** Returns the first placeholder in `value`, if any. */
 export function placeholderIn(value: string): string | undefined {
   return marks.exec(value)?.[0];
 }
@@ -27,7 +28,7 @@ export function placeholderInUnit(line: string): string | undefined {
   return marksInUnit.exec(line)?.[0];
 }
 
-/** The first `$name` or `${name}` that nothing replaces. */
+/** Returns the first `$name` or `${name}` that is not substituted, if any. */
 export function unknownVariable(value: string): string | undefined {
   return variable.exec(value)?.[0];
 }

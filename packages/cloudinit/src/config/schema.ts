@@ -1,5 +1,5 @@
-// The keys that may stand in each place: names, types, patterns, deprecations. One description serves the validator
-// and the "did you mean" of the messages.
+// The cloud-config schema: the keys allowed in each section, with their types, patterns and
+// deprecations. Both the validator and the "did you mean" hints use it.
 import type { Option } from './options.js';
 import {
   etcd2Options,
@@ -55,7 +55,7 @@ function section(
 export const commandPattern =
   /^(start|stop|restart|reload|try-restart|reload-or-restart|reload-or-try-restart)$/;
 export const encodingPattern = /^(base64|b64|gz|gzip|gz\+base64|gzip\+base64|gz\+b64|gzip\+b64)$/;
-/** Releases of the original whose rules differ. */
+/** The coreos-cloudinit releases whose validation rules differ. */
 export type Release = '1.9.3' | '1.14';
 
 export const strategyPattern = /^(best-effort|etcd-lock|reboot|off)$/;
@@ -107,7 +107,7 @@ const unit = map({
   drop_ins: { kind: 'list', of: map({ name: text, content: text }) },
 });
 
-/** The last release speaks of a CoreOS without etcd2 and fleet. */
+/** The final release (1.14) targets a CoreOS that no longer ships etcd2 and fleet. */
 const lastStrategyPattern = /^(etcd-lock|reboot|off)$/;
 const shippedNoMore = Object.fromEntries(
   ['etcd', 'etcd2', 'fleet'].map((name) => [
@@ -173,7 +173,7 @@ export function isRelease(text: string): text is Release {
   return releases.includes(text);
 }
 
-/** As the original names a wanted type. */
+/** Returns the Go type name that the original prints for an expected type. */
 export function typeName(schema: Schema): string {
   switch (schema.kind) {
     case 'map':

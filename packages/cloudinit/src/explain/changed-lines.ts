@@ -1,19 +1,22 @@
-// How two texts differ, line by line, in the form of `diff -u`. Pure.
+// Computes a line diff of two texts, in the format of `diff -u`.
 
 type Edit = {
   readonly mark: ' ' | '-' | '+';
-  /** Places in both texts, counted from 0: of the line itself, or of where it would be. */
+  /**
+   * `before` and `after` are 0-based line indexes in the two texts. In the text that lacks the
+   * line, the index is where it would be.
+   */
   readonly before: number;
   readonly after: number;
 };
 
 const contextLines = 3;
-/** A larger difference is shown as replaced. */
+/** The size limit of the LCS table. Above it, the whole differing range is shown as replaced. */
 const cellsMax = 4_000_000;
 
 /**
- * Hunks with three lines around each change; empty where the texts are equal. `display` are the lines as they
- * may be printed, one for each line that is compared.
+ * Returns hunks with three lines of context, or nothing if the texts are equal. `display` holds the
+ * printable version of each compared line, for example with secrets hidden.
  */
 export function changedLines(
   before: readonly string[],
@@ -74,7 +77,7 @@ function editsOf(a: readonly string[], b: readonly string[]): readonly Edit[] {
   return edits;
 }
 
-/** How many lines the rests of both texts have in common, from these places on. */
+/** Returns a function that gives the length of the longest common subsequence of `a.slice(i)` and `b.slice(j)`. */
 function longestCommon(
   a: readonly string[],
   b: readonly string[],

@@ -1,4 +1,4 @@
-// How two nodes differ by what their cloud-configs do. Secrets count, and are not told. Pure.
+// Compares two plans by their effects on a node. Secrets are compared, but hidden in the output.
 import type { Step } from '../apply/plan.js';
 import { changedLines } from './changed-lines.js';
 import { effectsOf } from './effects.js';
@@ -7,20 +7,20 @@ import { hideSecrets, isSecretName, notShown, withoutSecrets } from './secrets.j
 
 export type PlanChange = {
   readonly kind: EffectKind;
-  /** The user, path or unit that it is about. */
+  /** The user, path or unit that changes. */
   readonly subject: string;
   readonly change: 'added' | 'removed' | 'changed';
-  /** The parts that differ, such as `mode`; null where there was none, or is none now. */
+  /** The attributes that differ, such as `mode`. A value is null on the side that lacks the attribute. */
   readonly facts: readonly {
     readonly name: string;
     readonly before: string | null;
     readonly after: string | null;
   }[];
-  /** How the content of a file differs, as `diff -u` tells it. */
+  /** The change to a file's content, in `diff -u` format. */
   readonly lines?: readonly string[];
 };
 
-/** Empty where both make the same node. `secrets` are told where that is asked for. */
+/** Returns an empty list if both plans produce the same node. Secrets are only shown if `secrets` is true. */
 export function comparePlans(
   before: readonly Step[],
   after: readonly Step[],
@@ -73,14 +73,14 @@ function changedContent(old: Effect, now: Effect, secrets: boolean): readonly st
   return changedLines(before, after, shown);
 }
 
-/** A last line without its end is another one. */
+/** Marks a last line that has no newline, so that it differs from the same line with one. */
 function linesOf(bytes: Buffer): readonly string[] {
   const lines = bytes.toString().split('\n');
   const last = lines.pop() ?? '';
   return last === '' ? lines : [...lines, `${last} (no newline at end of file)`];
 }
 
-/** Compares only what both do. */
+/** Compares the order of only those items that both plans contain. */
 function hasSameOrder(old: Effect | undefined, now: Effect | undefined): boolean {
   const common = (one: Effect | undefined, other: Effect | undefined): string =>
     [...(one?.facts.keys() ?? [])].filter((word) => other?.facts.has(word) === true).join('\n');

@@ -1,5 +1,6 @@
-// The state of a node after a plan was carried out, thing by thing: two plans with equal effects make equal
-// nodes, whatever their texts look like. Pure.
+// Computes the state of a node after a plan is applied, as one effect per user, file, unit or
+// setting. Two plans with equal effects produce equal nodes, however their cloud-configs are
+// written.
 import { posix } from 'node:path';
 import { whose } from '../apply/keys.js';
 import type { Step } from '../apply/plan.js';
@@ -21,13 +22,13 @@ export type EffectKind =
 export type Effect = {
   readonly kind: EffectKind;
   readonly subject: string;
-  /** "mode": "0644" */
+  /** Attribute values by name, such as "mode": "0644". */
   readonly facts: Map<string, string>;
-  /** The content of the file. */
+  /** The content, if the effect is a file. */
   bytes?: Buffer;
 };
 
-/** By kind and subject. */
+/** Returns the effects, keyed by kind and subject. */
 export function effectsOf(steps: readonly Step[]): ReadonlyMap<string, Effect> {
   const effects = new Effects();
   for (const step of steps) effects.add(step);
@@ -115,7 +116,7 @@ class Effects {
     };
     const facts = Object.entries(given).filter(([, value]) => value !== '');
     this.#set('user', name, { ...password, ...Object.fromEntries(facts) });
-    // Their numbers follow from it.
+    // The order of creation determines the UIDs.
     this.#inOrder('new users', name);
   }
 

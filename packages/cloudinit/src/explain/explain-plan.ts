@@ -1,4 +1,5 @@
-// A plan in words: data for terminals, pages and programs. Nothing secret is in the words.
+// Describes the steps of a plan in English, as data for terminals, web pages and programs. The
+// descriptions never contain secrets.
 import { escapeControls } from '@corral/kit';
 import { whose } from '../apply/keys.js';
 import { planCloudConfig } from '../apply/plan.js';
@@ -12,9 +13,9 @@ import type { Setting } from './settings.js';
 
 export type ExplainedFile = {
   readonly path: string;
-  /** "0644" */
+  /** In octal, such as "0644". */
   readonly mode: string;
-  /** As the config has it: `core`, `core:core`; root where it says nothing. */
+  /** As written in the config, such as `core` or `core:core`. Defaults to root. */
   readonly owner: string;
   readonly size: number;
 };
@@ -28,32 +29,32 @@ export type ExplainedStep = {
     /** A unit file. */
     | 'unit'
     | 'drop-in'
-    /** Settings that a section has for the program of its unit. */
+    /** The drop-in generated from a section such as `etcd2`, which configures that service. */
     | 'settings'
     | 'mask'
     | 'enable'
     | 'command'
-    /** Something that the config asks for and does not get. */
+    /** A part of the config that cannot be applied. */
     | 'problem';
-  /** The user, path or unit that it is about; empty for what has no name. */
+  /** The user, path or unit that the step affects. Empty if there is none. */
   readonly subject: string;
-  /** "writes /etc/motd": what the node does, without a full stop. One line of plain text. */
+  /** A one-line, plain-text description of the step without a final period, such as "writes /etc/motd". */
   readonly words: string;
-  /** In the cloud-config; null for what every node gets. */
+  /** The line in the cloud-config. Null for steps that every node gets. */
   readonly line: number | null;
   readonly file?: ExplainedFile;
   readonly settings?: readonly Setting[];
 };
 
-/** A step with the bytes that it writes. */
+/** An explained step, with the file content that it writes, if any. */
 export type Written = { readonly step: ExplainedStep; readonly bytes: Buffer | undefined };
 
-/** In the order in which it is done. */
+/** Explains the steps in execution order. */
 export function explainPlan(config: CloudConfig, addresses: Addresses): readonly ExplainedStep[] {
   return explainWritten(config, addresses).map(({ step }) => step);
 }
 
-/** The same, with the bytes of each file: these can be secret. */
+/** Like `explainPlan`, but includes the content of each file, which may contain secrets. */
 export function explainWritten(config: CloudConfig, addresses: Addresses): readonly Written[] {
   const problems: Written[] = [];
   const onFailure = ({ message }: Error): void => {
@@ -71,7 +72,7 @@ export function explainWritten(config: CloudConfig, addresses: Addresses): reado
   return [...explained, ...storeStart(steps), ...problems];
 }
 
-/** A node of Corral starts a store that is configured, whether or not a unit asks for it. */
+/** A Corral node starts etcd2 if it is configured, even if no unit entry starts it. */
 function storeStart(steps: readonly Step[]): readonly Written[] {
   const unit = 'etcd2.service';
   const isConfigured = steps.some(
@@ -89,7 +90,7 @@ function storeStart(steps: readonly Step[]): readonly Written[] {
 
 type Explained = Omit<ExplainedStep, 'line'> & { readonly line?: number | null };
 
-/** Undefined for what changes nothing on a node that boots. */
+/** Returns undefined for steps that have no effect on a booting node. */
 function explain(step: Step, texts: UnitTexts): Explained | undefined {
   switch (step.kind) {
     case 'hostname':
@@ -127,10 +128,10 @@ function explain(step: Step, texts: UnitTexts): Explained | undefined {
     case 'note':
     case 'problem':
       return problem(step.text);
-    // /run is empty when a node boots: there is no mask to take away.
+    // /run is empty at boot, so there is no mask to remove.
     case 'unmask':
     case 'daemon-reload':
-    // Only what a provider says about the network asks for these.
+    // Only a provider's network configuration produces these steps.
     case 'take-down':
     case 'load-module':
       return undefined;
@@ -164,7 +165,10 @@ function explainFile(step: Step & { readonly kind: 'file' }): Explained {
   return { kind: 'drop-in', subject: unit, words: `adds drop-in ${dropIn} to ${unit}`, file };
 }
 
-/** The texts that the config writes for each unit. */
+/**
+ * For each unit that the config writes files for: whether they include the unit file itself, and
+ * whether any has an [Install] section.
+ */
 type UnitTexts = ReadonlyMap<string, { readonly isWhole: boolean; readonly hasInstall: boolean }>;
 
 function unitTexts(steps: readonly Step[]): UnitTexts {
@@ -180,7 +184,10 @@ function unitTexts(steps: readonly Step[]): UnitTexts {
   return found;
 }
 
-/** A unit that the config writes may lack what enabling needs. (systemctl(1)) */
+/**
+ * Enabling a unit has no effect if it has no [Install] section. That is only known for units whose
+ * file the config writes. (systemctl(1))
+ */
 function enableWords(unit: string, texts: UnitTexts): string {
   const text = texts.get(unit);
   return text?.isWhole === true && !text.hasInstall
@@ -188,7 +195,7 @@ function enableWords(unit: string, texts: UnitTexts): string {
     : `enables ${unit}, so it starts at boot`;
 }
 
-/** A "line N" in front of a message becomes the line of the step. */
+/** A "line N: " prefix in the message becomes the step's `line`. */
 function problem(message: string): ExplainedStep {
   const [, line, words = message] = /^line (\d+): ([^]*)$/.exec(message) ?? [];
   const at = line === undefined ? null : Number(line);

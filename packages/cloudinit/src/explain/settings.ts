@@ -1,12 +1,15 @@
-// The settings that sections of a cloud-config make for the programs of their units, by the names that the
-// sections have.
+// Recovers the settings of a cloud-config section from the drop-in generated for it, using the
+// section's key names.
 import { hideSecrets, isSecretName, notShown } from './secrets.js';
 
 export type Setting = { readonly name: string; readonly value: string };
 
 const sectionDropIn = /\/20-cloudinit\.conf$/;
 
-/** The settings of a drop-in that a section made, with their secrets; undefined for any other file. */
+/**
+ * Returns the unredacted settings in a drop-in that was generated from a section, or undefined for
+ * any other file.
+ */
 export function settingsOf(path: string, text: string): readonly Setting[] | undefined {
   const [head, ...lines] = text.trimEnd().split('\n');
   if (!sectionDropIn.test(path) || head !== '[Service]') return undefined;

@@ -1,10 +1,10 @@
-// Words for what single steps do to a node.
+// English descriptions of individual steps.
 import { keyFields, whyNoKey } from '../check/ssh-key.js';
 import type { UserConfig } from '../config/cloud-config.js';
 
 const namedKeysMax = 3;
 
-/** CoreOS has it before any cloud-config. */
+/** Whether the user already exists on CoreOS before any cloud-config is applied. */
 export function isShippedUser(name: string): boolean {
   return ['root', 'core'].includes(name);
 }
@@ -25,7 +25,7 @@ export function commandWords(command: string, unit: string): string {
   return commands[command]?.(unit) ?? `${command} ${unit}`;
 }
 
-/** A user that exists gets a password and nothing else. */
+/** For a user that already exists, only the password is set. */
 export function userWords(user: UserConfig): string {
   const { name, passwd, groups, primaryGroup, shell, homedir, system, noCreateHome } = user;
   if (isShippedUser(name)) {
@@ -54,7 +54,7 @@ export function keysWords(user: string, keys: readonly string[]): string {
   return `authorizes ${count} for ${user}: ${names.join(', ')}${unusable}`;
 }
 
-/** "0644" and "root", which is the owner where the config names none. */
+/** Formats the mode in octal, such as "0644". The owner defaults to "root". */
 export function rightsOf({ mode, owner }: { readonly mode: number; readonly owner: string }): {
   readonly mode: string;
   readonly owner: string;
@@ -65,7 +65,10 @@ export function rightsOf({ mode, owner }: { readonly mode: number; readonly owne
   };
 }
 
-/** The comment, by which people know their keys; its type where it has none. */
+/**
+ * Identifies a key by its comment, which is how people recognize their keys, or by its type if it
+ * has no comment.
+ */
 export function keyName(key: string): string {
   const [type = '', , ...comment] = keyFields(key);
   return comment.length === 0 ? `a key of type ${type}` : comment.join(' ');

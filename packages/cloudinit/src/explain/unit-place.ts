@@ -1,8 +1,8 @@
-// Which unit a file belongs to, by its path. (systemd.unit(5), systemd.network(5))
+// Determines from a file's path which unit it belongs to. (systemd.unit(5), systemd.network(5))
 
 export type UnitPlace = {
   readonly unit: string;
-  /** Undefined for the file of the unit itself. */
+  /** The name of the drop-in. Undefined for the unit file itself. */
   readonly dropIn: string | undefined;
 };
 

@@ -1,10 +1,10 @@
-// Addresses of a network as text, in the form in which Go's net package reads and prints them.
+// Parses and formats IP and MAC addresses the way Go's net package does.
 import { isIPv4, isIPv6 } from 'node:net';
 
-/** An address or a network, "10.0.0.1/8", that starts with all bits of its address or only with its own. */
+/** A parsed CIDR. For "10.0.0.1/8", `address` is "10.0.0.1/8" and `network` is "10.0.0.0/8". */
 export type Cidr = { readonly address: string; readonly network: string };
 
-/** The address in its shortest form, or undefined where there is none. */
+/** Returns the IP address in its shortest form, or undefined if it is invalid. */
 export function parseAddress(text: string): string | undefined {
   if (isIPv4(text)) return text;
   if (!isIPv6(text) || text.includes('%')) return undefined;
@@ -22,7 +22,7 @@ export function parseAddress(text: string): string | undefined {
 export function parseCidr(text: string): Cidr | undefined {
   const [, before = '', digits = ''] = /^([^/]*)\/(\d{1,3})$/.exec(text) ?? [];
   const address = parseAddress(before);
-  // The length of an IPv4 address in an IPv6 one would count other bits.
+  // Reject IPv4-mapped IPv6 addresses, whose prefix length counts IPv6 bits.
   if (address === undefined || isIPv4(address) !== isIPv4(before)) return undefined;
   const all = toBits(address);
   const length = Number(digits);
@@ -31,7 +31,10 @@ export function parseCidr(text: string): Cidr | undefined {
   return { address: `${address}/${length}`, network: `${network}/${length}` };
 }
 
-/** 24 for 255.255.255.0; undefined for what is no mask of the same family. */
+/**
+ * Returns the prefix length of a netmask, such as 24 for 255.255.255.0. Returns undefined unless
+ * `mask` is a valid mask of the same family as `address`.
+ */
 export function maskLength(mask: string, address: string): number | undefined {
   const parsed = parseAddress(mask);
   if (parsed === undefined || isIPv4(parsed) !== isIPv4(address)) return undefined;
@@ -40,7 +43,7 @@ export function maskLength(mask: string, address: string): number | undefined {
   return all.includes('0') ? all.indexOf('0') : all.length;
 }
 
-/** In lower case with colons, or undefined where there is none. */
+/** Returns the MAC address in lowercase with colons, or undefined if it is invalid. */
 export function parseMac(text: string): string | undefined {
   const isMac =
     /^[\da-f]{2}([:-])(?:[\da-f]{2}\1)+[\da-f]{2}$/i.test(text) ||
@@ -51,7 +54,7 @@ export function parseMac(text: string): string | undefined {
   return digits.match(/../g)?.join(':');
 }
 
-/** Why there is no MAC address, in Go's words. */
+/** Returns Go's error message for an invalid MAC address. */
 export function noMac(text: string): string {
   return text === '' ? 'invalid MAC address' : `address ${text}: invalid MAC address`;
 }

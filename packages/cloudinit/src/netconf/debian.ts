@@ -1,4 +1,5 @@
-// The subset of Debian's interfaces(5) that providers write: stanzas of interfaces, bonds and VLANs.
+// Converts the subset of Debian's interfaces(5) format that providers use: stanzas for interfaces,
+// bonds and VLANs.
 import { maskLength, parseAddress, parseCidr, parseMac } from './addresses.js';
 import { defaultIpv4, failed, networkFiles } from './interfaces.js';
 import type { Device, NetworkFiles, Route, Settings } from './interfaces.js';
@@ -27,7 +28,7 @@ export function convertDebian(network: unknown): NetworkFiles {
   return networkFiles(stackInterfaces(layers), problems);
 }
 
-/** The lines of each stanza, the first of which names it. */
+/** Splits the text into stanzas. Each is a list of lines, starting with its header. */
 function splitStanzas(text: string): string[][] {
   const stanzas: string[][] = [];
   for (const raw of text.replace(/\\\r?\n/g, '').split('\n')) {
@@ -50,7 +51,7 @@ function optionsOf(lines: readonly string[]): Options {
 
 function layerOf(name: string, method: string, options: Options, problems: string[]): Layer {
   const settings = settingsOf(name, method, options, problems);
-  // Checked for every interface; only VLANs get it.
+  // `hwaddress` is validated on static and DHCP interfaces, but only applied to VLANs.
   const mac = settings.kind === 'none' ? undefined : macOf(name, options);
   const { words } = options;
   const raw = words.get('vlan_raw_device');
@@ -108,7 +109,7 @@ function staticSettings(name: string, options: Options, problems: string[]): Set
   return { kind: 'static', nameservers, addresses: [`${address}/${length}`], routes };
 }
 
-/** The route of "route add -net NETWORK[/LENGTH] [netmask MASK] gw GATEWAY". */
+/** Parses "route add -net NETWORK[/LENGTH] [netmask MASK] gw GATEWAY". */
 function routeOf(command: string): Route | undefined {
   const words = command.split(' ');
   const after = (word: string): string =>
@@ -131,7 +132,7 @@ function macOf(name: string, { words }: Options): string | undefined {
   return mac;
 }
 
-/** 7 for eth0.7 and vlan7. */
+/** Returns 7 for both eth0.7 and vlan7. */
 function vlanId(name: string): number {
   const digits = (name.includes('.') ? /\.(\d+)$/ : /^vlan(\d+)$/).exec(name)?.[1];
   if (digits === undefined || Number(digits) > 4094) {

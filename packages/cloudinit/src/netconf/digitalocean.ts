@@ -1,4 +1,5 @@
-// The metadata of a DigitalOcean machine: addresses of network cards that are known by their MAC address.
+// Converts DigitalOcean metadata, which lists the addresses of each network card and identifies the
+// card by its MAC address.
 import { isIPv6 } from 'node:net';
 import { maskLength, noMac, parseAddress, parseMac } from './addresses.js';
 import { defaultIpv4, defaultIpv6, failed, networkFiles } from './interfaces.js';
@@ -48,7 +49,7 @@ function interfaceOf(
   const anchor = optionalAt(card, 'anchor_ipv4');
   if (anchor !== undefined) {
     addresses.push(ipv4Address(anchor, 'anchor IPv4'));
-    // The original gives it the gateway "<nil>", which systemd-networkd leaves out.
+    // The original writes the gateway "<nil>" for this route, which systemd-networkd ignores.
     if (hasRoutes) routes.push({ destination: defaultIpv4, gateway: undefined });
   }
   const hardware = textAt(card, 'mac');

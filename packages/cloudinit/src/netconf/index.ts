@@ -1,5 +1,5 @@
-// A provider's settings of a machine's network, as units of systemd-networkd. Pure: `apply` carries it
-// out. (coreos-cloudinit 1.9.3, network/)
+// Converts a provider's network configuration to systemd-networkd units. It has no side effects:
+// the code in apply/ installs the result. (coreos-cloudinit 1.9.3, network/)
 import { convertDebian } from './debian.js';
 import { convertDigitalocean } from './digitalocean.js';
 import { failed } from './interfaces.js';
@@ -9,7 +9,7 @@ import { convertVmware } from './vmware.js';
 
 export type { NetworkFile, NetworkFiles } from './interfaces.js';
 
-/** The words of -convert-netconf. */
+/** The valid values of -convert-netconf. */
 export const converters = ['debian', 'digitalocean', 'packet', 'vmware'] as const;
 export type Converter = (typeof converters)[number];
 

@@ -1,4 +1,5 @@
-// Interfaces of a machine as units of systemd-networkd, and what has to happen before these count.
+// Renders network interfaces as systemd-networkd units, and lists the preparations that they need
+// to take effect.
 import { CloudinitError } from '../read/errors.js';
 
 export type NetworkFile = { readonly name: string; readonly content: string };
@@ -6,11 +7,11 @@ export type NetworkFile = { readonly name: string; readonly content: string };
 export type NetworkFiles = {
   /** Files for /run/systemd/network, in the order in which they are written. */
   readonly files: readonly NetworkFile[];
-  /** Those that exist are taken down first, so that the files count for them. */
+  /** Interfaces to take down first, if they exist, so that the new files apply to them. */
   readonly interfaces: readonly string[];
-  /** Loaded before systemd-networkd starts again. */
+  /** Kernel modules to load before systemd-networkd restarts. */
   readonly modules: readonly { readonly name: string; readonly options: readonly string[] }[];
-  /** Settings that the provider asks for and the machine does not get. */
+  /** Messages about provider settings that cannot be applied. */
   readonly problems: readonly string[];
 };
 
@@ -27,15 +28,15 @@ export type Settings =
     };
 
 export type Interface = {
-  /** Empty where only the MAC address is known. */
+  /** Empty if only the MAC address is known. */
   readonly name: string;
   readonly mac?: string | undefined;
   readonly settings: Settings;
-  /** How many others are on top of it, one on the other. */
+  /** The number of interface layers stacked on top of this one. */
   readonly depth: number;
-  /** Those directly on top of it. */
+  /** The VLANs and bonds stacked directly on this interface. */
   readonly above: readonly { readonly kind: 'VLAN' | 'Bond'; readonly name: string }[];
-  /** A device that systemd-networkd has to make; absent for a network card. */
+  /** The virtual device that systemd-networkd must create. Absent for a physical network card. */
   readonly device?: Device;
 };
 
@@ -58,7 +59,7 @@ export function networkFiles(
   const bond = devices.find(({ kind }) => kind === 'bond');
   const modules: { name: string; options: string[] }[] = [];
   if (devices.some(({ kind }) => kind === 'vlan')) modules.push({ name: '8021q', options: [] });
-  // The module takes the options of one bond, and the original gives it those of the first.
+  // The bonding module takes only one set of options. Like the original, use those of the first bond.
   if (bond?.kind === 'bond') modules.push({ name: 'bonding', options: optionLines(bond.options) });
   return {
     files: interfaces.flatMap(filesOf),
@@ -122,7 +123,7 @@ function optionLines(options: Readonly<Record<string, string>>): string[] {
 
 function text(sections: readonly Section[]): string {
   const wrong = sections.flatMap(([, lines]) => lines).find((line) => /[\0-\x1f\x7f]/.test(line));
-  // A line end in a value would be a setting of its own.
+  // A newline in a value would inject another setting.
   if (wrong !== undefined) throw failed(`invalid characters in ${JSON.stringify(wrong)}`);
   return sections
     .map(([name, lines]) => [`[${name}]`, ...lines].map((line) => `${line}\n`).join(''))

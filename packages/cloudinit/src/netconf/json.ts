@@ -1,8 +1,8 @@
-// Fields of JSON that others wrote. As for Go, a field that is missing or null is empty; one of another type
-// is an error that names its place.
+// Typed accessors for untrusted JSON. As in Go, a missing or null field yields the zero value. A
+// field of the wrong type is an error that names its path.
 import { failed } from './interfaces.js';
 
-/** A mapping, and where it is in its document. */
+/** A JSON object and its path in the document. */
 export type Place = { readonly path: string; readonly value: Readonly<Record<string, unknown>> };
 
 export function documentOf(value: unknown): Place {
@@ -13,7 +13,6 @@ export function mappingAt(place: Place, key: string): Place {
   return placeOf(place.value[key], pathOf(place, key));
 }
 
-/** Undefined where there is none. */
 export function optionalAt(place: Place, key: string): Place | undefined {
   return (place.value[key] ?? undefined) === undefined ? undefined : mappingAt(place, key);
 }

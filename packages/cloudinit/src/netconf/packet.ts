@@ -1,4 +1,4 @@
-// The metadata of a Packet machine: one bond over all network cards, which has all addresses.
+// Converts Packet metadata. All network cards are joined in one bond, which holds all addresses.
 import { maskLength, parseAddress, parseMac } from './addresses.js';
 import { defaultIpv4, defaultIpv6, failed, networkFiles } from './interfaces.js';
 import type { Interface, NetworkFiles, Route } from './interfaces.js';

@@ -1,4 +1,4 @@
-// Interfaces on top of each other: a VLAN on a bond on two network cards.
+// Resolves stacked interfaces, such as a VLAN on a bond on two network cards.
 import { failed } from './interfaces.js';
 import type { Device, Interface, Settings } from './interfaces.js';
 
@@ -6,19 +6,19 @@ export type Layer = {
   readonly name: string;
   readonly settings: Settings;
   readonly device?: Device;
-  /** The interfaces that it is on top of. */
+  /** The names of the interfaces that this one is stacked on. */
   readonly below: readonly string[];
 };
 
 const levelsMax = 50;
 
-/** In the order of their names. A later one takes the place of an earlier one with its name. */
+/** Returns the interfaces sorted by name. If two layers have the same name, the later one wins. */
 export function stackInterfaces(given: readonly Layer[]): Interface[] {
   const layers = new Map<string, Layer>();
   for (const layer of given) {
     layers.set(layer.name, layer);
     for (const name of layer.below) {
-      // A network card that has nothing of its own.
+      // Add a network card that has no stanza of its own.
       if (!layers.has(name)) layers.set(name, { name, settings: { kind: 'none' }, below: [] });
     }
   }
@@ -26,7 +26,7 @@ export function stackInterfaces(given: readonly Layer[]): Interface[] {
   const above = new Map(sorted.map(({ name }) => [name, [] as Layer[]]));
   for (const layer of sorted) {
     for (const name of layer.below) {
-      // As in the original, a VLAN carries nothing.
+      // As in the original, nothing can be stacked on a VLAN.
       if (layers.get(name)?.device?.kind !== 'vlan') above.get(name)?.push(layer);
     }
   }
@@ -34,7 +34,7 @@ export function stackInterfaces(given: readonly Layer[]): Interface[] {
   const depthOf = (name: string, level: number): number => {
     const known = depths.get(name);
     if (known !== undefined) return known;
-    // A circle has no end.
+    // The limit also stops the recursion if there is a cycle.
     if (level > levelsMax) {
       throw failed(
         `interfaces are stacked too deeply or in a cycle, including ${JSON.stringify(name)}`,

@@ -1,10 +1,11 @@
-// The network of a VMware guest: keys that count interfaces, addresses and routes from 0 to the first gap.
+// Converts VMware guestinfo keys. Interfaces, addresses and routes are numbered from 0, and each
+// list ends at the first gap.
 import { noMac, parseAddress, parseCidr, parseMac } from './addresses.js';
 import { failed, networkFiles } from './interfaces.js';
 import type { Interface, NetworkFiles, Route, Settings } from './interfaces.js';
 import { documentOf, textAt } from './json.js';
 
-/** The value of a key, or undefined where the guest has none. */
+/** Returns the value of a guestinfo key, or undefined if it is not set. */
 type Values = (key: string) => string | undefined;
 
 export function convertVmware(network: unknown): NetworkFiles {

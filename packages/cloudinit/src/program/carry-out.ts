@@ -1,4 +1,5 @@
-// Applies a config and runs a script, on the machine or below a folder. A failure is reported, and the rest goes on.
+// Applies a config and runs a script, on the machine or under the -root directory. A failed step is
+// logged, and the remaining steps still run.
 import { errorMessage } from '@corral/kit';
 import { applyPlan } from '../apply/apply.js';
 import { machineTarget } from '../apply/machine-target.js';
@@ -15,11 +16,11 @@ export type Work = {
   readonly config: CloudConfig;
   readonly addresses: Addresses;
   readonly network: NetworkFiles | undefined;
-  /** Run after the config. */
+  /** A user-data script, which runs after the config is applied. */
   readonly script: string | undefined;
 };
 
-/** True when nothing failed. */
+/** Resolves to true if nothing failed. */
 export async function carryOut(
   { config, addresses, network, script }: Work,
   { root, sshKeyName, workspace }: Arguments,

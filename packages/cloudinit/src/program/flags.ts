@@ -1,4 +1,4 @@
-// The command line of coreos-cloudinit: flags, presets of --oem, and what is wrong with them.
+// Parses and validates the command line of coreos-cloudinit, including the -oem presets.
 // (coreos-cloudinit 1.9.3, coreos-cloudinit.go)
 import { goFlagsMessage, parseGoBoolean, parseGoFlags } from '@corral/kit';
 import { converters } from '../netconf/index.js';
@@ -8,9 +8,9 @@ import { isRelease, releases } from '../config/schema.js';
 import type { Release } from '../config/schema.js';
 
 export type Arguments = {
-  /** Where user-data may come from; at least one. */
+  /** The candidate sources of user-data. There is at least one. */
   readonly sources: readonly SourceChoice[];
-  /** The form of the platform's network configuration; undefined leaves it alone. */
+  /** The format of the platform's network configuration. If undefined, the network is not configured. */
   readonly converter: Converter | undefined;
   readonly root: string;
   readonly report: 'reference' | 'pretty' | undefined;
@@ -22,7 +22,7 @@ export type Arguments = {
   readonly ignoreFailure: boolean;
 };
 
-/** Either run, or print and exit. */
+/** The result of parsing: either options to run with, or text to print before exiting. */
 export type CommandLine =
   | { readonly kind: 'run'; readonly arguments: Arguments }
   | {
@@ -33,7 +33,7 @@ export type CommandLine =
     };
 
 const version = '1.9.3';
-/** In the order of the original's list, which is no priority. */
+/** Listed in the original's order, which does not imply a priority. */
 const sourceFlags = [
   'from-file',
   'from-url',
@@ -68,10 +68,10 @@ const noSource =
   '--from-cloudsigma-metadata, --from-packet-metadata, --from-digitalocean-metadata, ' +
   '--from-vmware-guestinfo, --from-waagent, --from-url or --from-proc-cmdline';
 
-/** Where most clouds answer to their machines. */
+/** The address of the metadata service on most clouds. */
 const linkLocalRoot = 'http://169.254.169.254/';
 
-/** Of -oem: flags as each platform needs them. */
+/** The flags that each -oem value implies. */
 const presets: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map([
   [
     'digitalocean',
@@ -114,7 +114,7 @@ With several sources, the first that can be read is used.
 type Exit = Extract<CommandLine, { readonly kind: 'exit' }>;
 type Values = ReadonlyMap<string, string>;
 
-/** What is wrong ends the reading at once. */
+/** Thrown to stop parsing at the first invalid argument. */
 class Ending extends Error {
   readonly exit: Exit;
 
@@ -124,7 +124,7 @@ class Ending extends Error {
   }
 }
 
-/** Reads the words after the program's name. The order of the checks is the original's. */
+/** Parses the arguments after the program name. The checks run in the same order as in the original. */
 export function readCommandLine(words: readonly string[]): CommandLine {
   try {
     const values = readValues(words);
@@ -158,7 +158,7 @@ function readArguments(values: Values): Arguments {
   };
 }
 
-/** With those of the platform, which count more than what the user says. */
+/** Returns the flag values merged with the -oem preset, which overrides the user's flags. */
 function readValues(words: readonly string[]): Values | 'help' {
   const known = new Map<string, { readonly boolean: boolean }>([
     ...textFlags.map((name) => [name, { boolean: false }] as const),
@@ -203,7 +203,7 @@ function readSources(values: Values): readonly SourceChoice[] {
     const isGiven = booleanFlags.includes(flag) ? isOn(values, flag) : value !== '';
     return isGiven ? [{ flag, value }] : [];
   });
-  // The old name of a source with a fixed address.
+  // The old name for the EC2 source at its default address.
   if (isOn(values, 'from-metadata-service')) {
     sources.push({ flag: 'from-ec2-metadata', value: linkLocalRoot });
   }

@@ -1,4 +1,5 @@
-// coreos-cloudinit as a function: flags in, user-data validated, or applied to the machine or below --root.
+// coreos-cloudinit as a function. It parses the flags, then validates the user-data, or applies it
+// to the machine or under -root.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -32,20 +33,20 @@ import { carryOut } from './carry-out.js';
 import { readCommandLine } from './flags.js';
 import type { Arguments } from './flags.js';
 
-/** The parts of its process that the program uses. */
+/** The parts of `process` that the program uses. */
 export type Io = {
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
-  /** Somebody reads what is on stderr. */
+  /** Whether stderr is a terminal. */
   readonly isTerminal: boolean;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Trades the speed of a long run for that of a short one. */
+  /** Tunes V8 for a short run, at the cost of peak performance. */
   readonly tuneForShortRun: () => void;
 };
 
-/** To load Node's part for V8's settings takes longer than the check of fewer lines can gain by them. */
+/** With fewer lines, loading node:v8 to change V8's flags takes longer than the tuning saves. */
 const tunedLinesMin = 1000;
-/** A longer text takes so long that V8's own settings pay off. */
+/** Longer input takes so long to check that V8's default settings are faster. */
 const tunedLengthMax = 256 * 1024;
 
 const thisMachine: Machine = {
@@ -67,13 +68,12 @@ export async function runCloudinit(
   return commandLine.code;
 }
 
-/** User-data as the program got it. */
 type Given = {
-  /** Its name in messages. */
+  /** The name of the user-data in messages. */
   readonly place: string;
-  /** Undefined when it could not be read; the reason was told. */
+  /** Undefined if the user-data could not be read. The error has already been logged. */
   readonly saved: SavedText | undefined;
-  /** Undefined for one file, which is read at once. */
+  /** Undefined if the only source is a file, which is read directly. */
   readonly source: Source | undefined;
 };
 
@@ -104,7 +104,7 @@ async function run(options: Arguments, io: Io, machine: Machine): Promise<number
     return 0;
   }
   if (data.kind === 'error') tellError(data, io);
-  // The platform's metadata are applied all the same, as in the original.
+  // As in the original, the platform's metadata is applied even if the user-data is invalid.
   const own = data.kind === 'cloud-config' ? data.config : emptyConfig();
   if (source !== undefined) log('Merging cloud-config from meta-data and user-data');
   const config = mergeMetadata(own, metadata, log);
@@ -114,7 +114,8 @@ async function run(options: Arguments, io: Io, machine: Machine): Promise<number
     () => options.converter && convertNetconf(options.converter, metadata.network),
   );
   if (network === undefined) return 1;
-  // The original is found on CoreOS only; here a slip on a laptop would rewrite the laptop.
+  // The original only exists on CoreOS. This program may run on a laptop, which a forgotten -root
+  // must not reconfigure.
   if (options.root === '' && !existsSync(join(machine.root, coreosFolder))) {
     log(
       `this machine is not a CoreOS node (no ${coreosFolder}): specify a directory with -root=DIR`,
@@ -128,7 +129,7 @@ async function run(options: Arguments, io: Io, machine: Machine): Promise<number
   return isDone && (isWhole || options.ignoreFailure) ? 0 : 1;
 }
 
-/** Tells what is wrong with user-data, and gives what they are. */
+/** Parses the user-data, prints its findings, and returns the parsed result. */
 function reportFindings({ saved, place }: Given, options: Arguments, io: Io): UserData {
   const text = saved?.text ?? '';
   if (text.length <= tunedLengthMax && textLines(text).length >= tunedLinesMin) {
@@ -142,12 +143,12 @@ function reportFindings({ saved, place }: Given, options: Arguments, io: Io): Us
         renderPretty(finding, text, place, others),
       )
     : referenceEntries(seen).map((entry) => escapeControls(renderEntry(entry)));
-  // At once, since there may be thousands.
+  // Print with a single write, because there may be thousands of lines.
   if (lines.length > 0) io.stderr(`${lines.join('\n')}\n`);
   return seen;
 }
 
-/** Undefined for what failed; the reason was told. */
+/** If `operation` throws, logs the error and returns undefined. */
 async function tried<T>(
   what: string,
   log: (line: string) => void,
@@ -178,7 +179,7 @@ function tellError(
   stdout(`Failed to parse user-data: ${escapeControls(known)}\nContinuing...\n`);
 }
 
-/** Undefined when there is nothing to go on with; the reason was told. */
+/** Returns undefined, after logging the reason, if no source is usable. */
 async function readGiven(
   sources: readonly SourceChoice[],
   surroundings: Surroundings,
@@ -189,7 +190,7 @@ async function readGiven(
     const fetched = await fetchUserData(sources, surroundings);
     return fetched === undefined ? undefined : { ...fetched, place: fetched.source.place };
   }
-  // A single file that is not there is an error at once: nothing waits for it.
+  // If the only source is a file, do not wait for it to appear: a missing file is an immediate error.
   const place = first.value;
   try {
     const bytes = readLimitedSync(place, userDataBytesMax);

@@ -1,16 +1,16 @@
-// Characters that are not what they look like. Word processors, web pages and chats put them in for
-// blanks, quotes, hyphens and colons; to YAML they are letters.
+// Detects lookalike characters. Word processors, web pages and chat programs substitute them for
+// spaces, quotes, hyphens and colons, but YAML treats them as ordinary text.
 
 type Kind = {
   readonly pattern: RegExp;
   readonly name: string;
-  /** The cure for one that stands where YAML wants something of its own. */
+  /** How to fix the character if it appears in place of YAML syntax. */
   readonly cure: string;
-  /** It has a right place in values, too. */
+  /** True if the character may legitimately appear inside a value. */
   readonly isText?: boolean;
 };
 
-/** YAML 1.1 ends a line there; editors and people go on reading. */
+/** YAML 1.1 treats these characters as line breaks, but editors do not display them as such. */
 const hiddenLineEnd = /[\u0085\u2028\u2029]/;
 
 const kinds: readonly Kind[] = [
@@ -38,19 +38,22 @@ const joined = (some: readonly Kind[]): RegExp =>
 const anyKind = joined(kinds);
 const neverText = joined(kinds.filter(({ isText }) => isText !== true));
 
-/** Where only YAML's own marks belong: indentation, the key with its colon, the next character. */
+/**
+ * Matches the part of a line where only YAML syntax belongs: the indentation, the key with its
+ * colon, and the characters right after the colon.
+ */
 const structure = /^[^\p{L}\p{N}#]*(?:[^ :\uff1a#]*[^:\uff1a#]?[:\uff1a].{0,2})?/u;
 
 export type Strange = {
   readonly character: string;
-  /** Counted from 0. */
+  /** The 0-based index in the line. */
   readonly index: number;
 };
 
-/** The first character of a line that stands for one of YAML's marks, and is none. */
+/** Finds the first character in a line that looks like YAML syntax but is not. */
 export function strangeMark(line: string): Strange | undefined {
   const marks = structure.exec(line)?.[0] ?? '';
-  // YAML takes a tab for a blank, but not in front of a key.
+  // YAML accepts a tab as whitespace, except in indentation.
   const indented = /^[\s-]*/.exec(marks)?.[0].length ?? 0;
   const found = new RegExp(anyKind, 'gu');
   for (const { 0: character, index } of marks.matchAll(found)) {
@@ -60,22 +63,22 @@ export function strangeMark(line: string): Strange | undefined {
   return end === null ? undefined : { character: end[0], index: end.index };
 }
 
-/** The first character of a value or a key that its author hardly meant. */
+/** Returns the first character in a key or value that is probably unintended. */
 export function findLookalike(text: string): string | undefined {
-  // Nearly all are plain.
+  // Fast path: almost all text is printable ASCII.
   if (/^[ -~]*$/.test(text)) return undefined;
   const mark = strangeMark(text)?.character;
   return neverText.exec(text.replace(/[\t\n]/g, ' '))?.[0] ?? (mark === '\t' ? undefined : mark);
 }
 
-/** In words and by number, as in "a no-break space (U+00A0)". */
+/** Returns the character's name and code point, such as "a no-break space (U+00A0)". */
 export function nameCharacter(character: string): string {
   const name = kindOf(character)?.name ?? 'a character';
   const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0');
   return character === '\t' ? name : `${name} (U+${code})`;
 }
 
-/** Names the character that stands where one of YAML's marks belongs, and says what to do. */
+/** Returns a hint that names a lookalike found in place of YAML syntax, and says how to fix it. */
 export function explainCharacter(character: string): string {
   const cure = kindOf(character)?.cure ?? 'delete it';
   return `found ${nameCharacter(character)}: ${cure}`;

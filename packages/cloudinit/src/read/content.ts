@@ -1,4 +1,4 @@
-// The encodings of write_files: base64, gzip, both.
+// Decodes the content encodings of write_files: base64, gzip, or both.
 import { gunzipSync, constants } from 'node:zlib';
 import { errorMessage, systemErrorCode } from '@corral/kit';
 import { inMebibytes, limits } from './limits.js';
@@ -9,7 +9,7 @@ export type ContentResult =
 
 const filesComplaint = `the files unpack to more than ${inMebibytes(limits.unpackedBytes)}`;
 
-/** Decodes the files of one config, which share a limit for what they unpack to. */
+/** Returns a decoder for the files of one config, which share a limit on their total decompressed size. */
 export function contentDecoder(): (bytes: Buffer, encoding: string) => ContentResult {
   let left: number = limits.unpackedBytes;
   return (bytes, encoding) => {
@@ -19,7 +19,7 @@ export function contentDecoder(): (bytes: Buffer, encoding: string) => ContentRe
   };
 }
 
-/** `bytes` as the config has them; an empty encoding is plain text. */
+/** Decodes the raw `bytes` from the config. An empty encoding means plain text. */
 export function decodeContent(
   bytes: Buffer,
   encoding: string,
@@ -57,7 +57,7 @@ function decodeBase64(text: string): ContentResult {
   return { ok: true, bytes: Buffer.from(plain, 'base64') };
 }
 
-/** A body that was cut off gives what is there. */
+/** If the stream is truncated after its header, returns the data that could be decompressed. */
 export function gunzip(
   bytes: Buffer,
   { bytesMax, complaint }: { readonly bytesMax: number; readonly complaint: string },
@@ -75,7 +75,7 @@ export function gunzip(
   }
 }
 
-/** The fault of the first bytes; a body that is cut later gives what is there. */
+/** Returns an error message unless `bytes` starts with the gzip magic number. */
 function gzipMagic(bytes: Buffer): string | undefined {
   return bytes[0] === 0x1f && bytes[1] === 0x8b ? undefined : 'gzip: invalid header';
 }

@@ -1,4 +1,4 @@
-// How this package fails.
+// The error class and error codes of this package.
 import { CodedError } from '@corral/kit';
 
 export type CloudinitErrorCode =

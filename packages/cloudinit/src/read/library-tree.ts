@@ -1,4 +1,4 @@
-// The tree of a YAML text by the YAML library, which knows all of the language and where an error is.
+// Builds the YAML tree with the `yaml` library, which supports the whole language and locates errors.
 import {
   LineCounter,
   isAlias,
@@ -19,7 +19,7 @@ import { plainScalar, scalarNode } from './scalars.js';
 import { keyName } from './tree-node.js';
 import type { Position, MapEntry, ScalarNode, NullNode, TreeNode } from './tree-node.js';
 
-/** Throws YamlProblem for what is no YAML, and for what is larger than it may be. */
+/** Throws a YamlProblem if the text is not valid YAML or exceeds a limit. */
 export function readLibraryTree(text: string): TreeNode {
   const lines = new LineCounter();
   const document = parseDocument(text, lines);
@@ -32,7 +32,7 @@ export function readLibraryTree(text: string): TreeNode {
 class TreeReader {
   readonly #text: string;
   readonly #lines: LineCounter;
-  /** By the latest node above that has this name. */
+  /** Maps each anchor name to the most recent node that defines it. */
   readonly #anchors = new Map<string, YamlNode>();
   readonly #open = new Set<unknown>();
   #aliases = 0;
@@ -54,7 +54,7 @@ class TreeReader {
       throw new YamlProblem(`nested deeper than ${limits.depth} levels`, at, { rule: 'limit' });
     }
     if (isAlias(node)) return this.#alias(node.source, at, depth);
-    // A text that an alias repeats defines no anchor again.
+    // Anchors are not redefined while an alias is being expanded.
     if (isNode(node) && node.anchor !== undefined && this.#repeated === 0) {
       this.#anchors.set(node.anchor, node);
     }
@@ -70,8 +70,8 @@ class TreeReader {
   }
 
   /**
-   * As written, without quotes. The library ends a block with a line end that the file does not
-   * have; libyaml leaves it out.
+   * Returns the scalar's source text without quotes. If a block scalar ends the file without a
+   * final newline, the library adds one, but libyaml does not.
    */
   #textOf(node: Scalar): string {
     const text = node.source ?? (typeof node.value === 'string' ? node.value : '');
@@ -117,7 +117,7 @@ class TreeReader {
     return [...first, ...own];
   }
 
-  /** `{{ token }}` is a map with a map as its key to YAML, and a template to who wrote it. */
+  /** YAML parses `{{ token }}` as a map whose key is a map, but the author meant it as a template placeholder. */
   #badKey(key: TreeNode, at: Position): YamlProblem {
     const message = `invalid map key: ${goSyntax(key)}`;
     const line = this.#text.split('\n')[at.line - 1] ?? '';
@@ -165,19 +165,21 @@ function binary(text: string, at: Position): ScalarNode {
 }
 
 /**
- * The first document, and the only one that counts; undefined when there is none. Throws YamlProblem for
- * one that is nested too deeply, before the library recurses into it; its errors of syntax are in it.
+ * Parses the first document and ignores any others. Returns undefined if there is none. Throws a
+ * YamlProblem for excessive nesting before the library recurses into it. Syntax errors are not
+ * thrown, but stored in the document.
  */
 function parseDocument(text: string, lines: LineCounter): Document | undefined {
   const parser = new Parser(lines.addNewLine);
-  // Scalars are resolved by us, not by the library: its YAML 1.1 knows dates and base 60.
+  // Use the failsafe schema and resolve scalars ourselves, because the library's YAML 1.1 schema
+  // also parses dates and base-60 numbers.
   const composer = new Composer({ version: '1.1', schema: 'failsafe', uniqueKeys: false });
   lines.addNewLine(0);
   for (const lexeme of new Lexer().lex(text)) {
     for (const token of parser.next(lexeme)) {
       for (const document of composer.next(token)) return document;
     }
-    // The document itself is at the bottom, and a scalar may be on top.
+    // Allow two extra stack entries: the document at the bottom, and possibly a scalar on top.
     const deepest = parser.stack[limits.depth + 2];
     if (deepest !== undefined) throw tooDeep(text.slice(0, deepest.offset));
   }
@@ -188,7 +190,10 @@ function parseDocument(text: string, lines: LineCounter): Document | undefined {
   return undefined;
 }
 
-/** The counter does not know the line ends yet that stand in the last texts. */
+/**
+ * Computes the position from the text, because the `LineCounter` has not yet seen the newlines in
+ * the most recent tokens.
+ */
 function tooDeep(before: string): YamlProblem {
   const lines = before.split('\n');
   const place = { line: lines.length, column: (lines.at(-1) ?? '').length + 1 };

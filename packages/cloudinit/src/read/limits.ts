@@ -1,24 +1,24 @@
-// How much a cloud-config may ask for. Real ones have a few kilobytes; nothing within these limits
-// makes the program crash or hang.
+// Resource limits for a cloud-config. Real configs are a few kilobytes, and no input within these
+// limits makes the program crash or hang.
 
 const mebibyte = 1024 * 1024;
 
 export const limits = {
-  /** The size of the text, also when it comes packed. */
+  /** The size of the user-data text. For compressed user-data, it also limits the decompressed size. */
   textBytes: mebibyte,
   /** Any other file or response of a data source: metadata, an OVF environment, a list of SSH keys. */
   metadataBytes: 4 * mebibyte,
-  /** Lists and maps inside each other. */
+  /** The nesting depth of lists and maps. */
   depth: 100,
-  /** Uses of anchors; each counts again where an alias leads to others. */
+  /** Alias expansions. An alias inside an aliased node counts each time that node is expanded. */
   aliases: 100,
-  /** Keys, values and items, with those that aliases repeat. */
+  /** Keys, values and list items, including those that aliases repeat. */
   nodes: 100_000,
-  /** The unpacked size of all files of a config with `encoding: gzip` together. */
+  /** The total decompressed size of all gzip-encoded files in a config. */
   unpackedBytes: 64 * mebibyte,
 } as const;
 
-/** As in "more than 1 MiB". */
+/** Formats a size for messages, such as "1 MiB". */
 export function inMebibytes(bytes: number): string {
   return `${bytes / mebibyte} MiB`;
 }

@@ -1,17 +1,20 @@
-// The tree of a YAML text in the form that nearly all cloud-configs have: blocks of maps and lists, a value
-// on the line of its key, texts below a "|". It is read line by line. The YAML library reads all other texts,
-// and all that are wrong. The library alone would not keep the promise that a file of 64 KiB is checked within
-// 150 ms, start included: that takes it 150 to 270 ms of processor time, where this reader takes 110 to 120. A
-// boot with a small file would take 15 ms more. `node bench/cloudinit.js` measures it.
+// A fast, line-by-line parser for the YAML subset that almost all cloud-configs use: block maps and
+// lists, values on the same line as their key, and literal block scalars ("|"). Any other input,
+// including all invalid input, falls back to the YAML library.
+//
+// The library alone would miss the goal of checking a 64 KiB file within 150 ms, including startup.
+// It needs 150 to 270 ms of CPU time, and this parser 110 to 120 ms. A boot with a small file would
+// also take 15 ms longer. `node bench/cloudinit.js` measures this.
 import { limits } from './limits.js';
 import { plainScalar, scalarNode } from './scalars.js';
 import { textLines } from './text-lines.js';
 import { keyName } from './tree-node.js';
 import type { KeyName, MapEntry, MapNode, ListNode, Position, TreeNode } from './tree-node.js';
 
-/** Undefined for a text that has anything else in it. */
+/** Returns undefined if the text uses YAML outside the supported subset. */
 export function readPlainTree(text: string): TreeNode | undefined {
-  // A byte-order mark, the line ends of others, and a last line of blanks have rules of their own.
+  // A byte order mark, CR line endings and a final line of only whitespace have special rules, so
+  // leave them to the library.
   if (/^\ufeff|\r|\n[^\S\n]+$/.test(text)) return undefined;
   try {
     return new PlainReader(text).read();
@@ -23,27 +26,27 @@ export function readPlainTree(text: string): TreeNode | undefined {
 
 class OtherForm extends Error {}
 
-/** Far less than the library reads, so that it alone judges what is too deep. */
+/** Far below `limits.depth`, so that only the library reports excessive nesting. */
 const depthMax = limits.depth / 2;
 
 const key = /^([\w/][\w./-]{0,200}) *$/;
 const comment = /#.*$/y;
 const quoted = /(?:'([^'\t]*(?:''[^'\t]*)*)'|"([^"\\\t]*)") *(?:(?<= )#.*)?$/y;
 const block = /\|([-+]?) *(?:(?<= )#.*)?$/y;
-/** The beginnings and parts of a value that mean something else, or need quotes. */
+/** Matches unquoted values that start with or contain YAML syntax, and so have another meaning or need quotes. */
 const special = /^(?:[?:,[\]{}#&*!|>'"%@`]|-(?: |$))|: |:$|\t/;
 
 class PlainReader {
   readonly #lines: readonly string[];
-  /** How many lines there are; what stands behind the last line end is one if it is not empty. */
+  /** The number of lines. Text after the last newline counts as a line unless it is empty. */
   readonly #end: number;
-  /** The line that is read, counted from 0, and where its text begins. */
+  /** The current line: its 0-based index, its text, and the column where its content starts. */
   #line = -1;
   #text = '';
   #column = 0;
   #nodes = 0;
   #depth = 0;
-  /** By what stands before a colon: a text has the same few keys over and over. */
+  /** Caches parsed keys by their source text, because a file repeats the same few keys many times. */
   readonly #keys = new Map<string, KeyName>();
 
   constructor(text: string) {
@@ -59,7 +62,7 @@ class PlainReader {
     return root;
   }
 
-  /** Goes to the next line with more than a comment; behind the last one, its column is -1. */
+  /** Advances to the next line that is not blank or a comment. At the end of the text, `#column` is -1. */
   #next(): void {
     for (this.#line += 1; this.#line < this.#end; this.#line += 1) {
       this.#text = this.#lines[this.#line] ?? '';
@@ -99,7 +102,7 @@ class PlainReader {
     const at = this.#place(column);
     const items: TreeNode[] = [];
     do {
-      // The next key of a map whose list stands as far left as its keys.
+      // If the list is not indented relative to its parent map, this line is the map's next key.
       if (!this.#isItem(column)) break;
       items.push(this.#value(behindBlanks(this.#text, column + 1), column, false));
     } while (this.#column === column);
@@ -107,14 +110,14 @@ class PlainReader {
     return { kind: 'list', items, at };
   }
 
-  /** The value behind a key or a dash, which stands in `parentColumn`. Goes on to the line behind it. */
+  /** Reads the value after a key or hyphen at `parentColumn`, and advances to the line after the value. */
   #value(column: number, parent: number, isOfKey: boolean): TreeNode {
     const begin = this.#text[column];
     if (begin === undefined || (begin === '#' && this.#match(comment, column) !== undefined)) {
       const at = this.#place(column);
       this.#next();
       const isBelow = this.#column > parent;
-      // A list may stand as far left as its key.
+      // A list may have the same indentation as its key.
       const isBeside = isOfKey && this.#column === parent && this.#isItem(parent);
       if (isBelow || isBeside) return this.#collection(this.#column);
       this.#count();
@@ -150,7 +153,7 @@ class PlainReader {
     return scalarNode(plainScalar(text), text, at);
   }
 
-  /** The text below a "|": all lines that are indented as its first one. */
+  /** Reads a literal block scalar: all lines after the "|" that are indented at least as far as its first line. */
   #block(parent: number, chomp: string): string {
     const begin = this.#line + 1;
     let first = begin;
@@ -162,7 +165,7 @@ class PlainReader {
     for (this.#line = begin; this.#line < this.#end; this.#line += 1) {
       const line = this.#lines[this.#line] ?? '';
       if (!line.startsWith(margin) && behindBlanks(line, 0) < line.length) break;
-      // Blanks that stand out before the text are an error.
+      // A leading blank line with more spaces than the first content line is a YAML error.
       if (this.#line < first && line.length > indentation) throw new OtherForm();
       lines.push(line.slice(indentation));
     }
@@ -173,12 +176,12 @@ class PlainReader {
     return lines.join('\n') + (chomp === '-' || isEnd ? '' : '\n');
   }
 
-  /** A hyphen that begins an item of a list. */
+  /** Whether a list item's hyphen is at `column`. */
   #isItem(column: number): boolean {
     return this.#text[column] === '-' && isBlankOrEnd(this.#text, column + 1);
   }
 
-  /** The key that stands between a column and a colon; undefined where none does. */
+  /** Parses the text between `column` and `colon` as a key. Returns undefined if it is not one. */
   #keyBefore(colon: number, column: number): KeyName | undefined {
     if (colon < 0 || !isBlankOrEnd(this.#text, colon + 1)) return undefined;
     const before = this.#text.slice(column, colon);
@@ -206,7 +209,7 @@ class PlainReader {
   }
 }
 
-/** The column of the first character from `column` on that is no blank. */
+/** Returns the index of the first non-space character at or after `column`. */
 function behindBlanks(line: string, column: number): number {
   let behind = column;
   while (line[behind] === ' ') behind += 1;

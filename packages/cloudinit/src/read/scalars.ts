@@ -1,5 +1,6 @@
-// Scalars as YAML 1.1 reads them in coreos-cloudinit: y, no and on are booleans, 0644 is octal, 08
-// a float; base-60 numbers and dates stay text. (yaml.org/type, with libyaml's habits)
+// Resolves scalars like coreos-cloudinit's YAML 1.1 parser. y, no and on are booleans, 0644 is
+// octal, and 08 is a float. Base-60 numbers and dates remain strings. (yaml.org/type, with
+// libyaml's quirks)
 import type { NullNode, Position, ScalarNode } from './tree-node.js';
 
 export type ScalarValue =
@@ -11,7 +12,7 @@ export type ScalarValue =
 
 const all = (words: string, value: ScalarValue): (readonly [string, ScalarValue])[] =>
   words.split(' ').map((word) => [word, value]);
-/** Those that mean something else than their letters. */
+/** Unquoted scalars that resolve to null, a boolean or a special float. */
 const words: ReadonlyMap<string, ScalarValue> = new Map([
   ['', { type: 'null' }],
   ...all('~ null Null NULL', { type: 'null' }),
@@ -23,7 +24,7 @@ const words: ReadonlyMap<string, ScalarValue> = new Map([
 ]);
 const float = /^[-+]?(\d+(\.\d*)?|\.\d+)([eE][-+]?\d+)?$/;
 
-/** The value of an unquoted scalar without a tag. */
+/** Resolves an unquoted, untagged scalar. */
 export function plainScalar(text: string): ScalarValue {
   const word = words.get(text);
   if (word !== undefined) return word;
@@ -42,7 +43,7 @@ function plainNumber(text: string): ScalarValue | undefined {
   return float.test(text) ? { type: 'float', value: Number(text) } : undefined;
 }
 
-/** The node of a value; `text` is what is written there, without quotes. */
+/** `text` is the scalar's source text, without quotes. */
 export function scalarNode(
   resolved: ScalarValue,
   text: string,

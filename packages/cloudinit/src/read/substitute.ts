@@ -1,5 +1,6 @@
-// $private_ipv4 and its kin: plain replacement over the whole text, before parsing. A backslash
-// before the dollar sign keeps the name as it is. (coreos-cloudinit 1.9.3, initialize/env.go)
+// Substitutes $private_ipv4 and the other address variables by plain text replacement, before the
+// YAML is parsed. A backslash before the dollar sign prevents the substitution. (coreos-cloudinit
+// 1.9.3, initialize/env.go)
 
 export type Addresses = {
   readonly publicIpv4?: string;
@@ -8,7 +9,7 @@ export type Addresses = {
   readonly privateIpv6?: string;
 };
 
-/** A name without an address becomes the empty string. */
+/** Replaces the address variables in `text`. A variable without an address becomes the empty string. */
 export function substitute(text: string, addresses: Addresses): string {
   const names: readonly (readonly [string, string | undefined])[] = [
     ['$public_ipv4', addresses.publicIpv4],
@@ -26,7 +27,10 @@ export function substitute(text: string, addresses: Addresses): string {
   return result;
 }
 
-/** Names that stand in `text` and have no address: they become nothing, as in `http://:2379`. */
+/**
+ * Returns the variables in `text` that have no address, and so would be replaced with nothing, as
+ * in `http://:2379`.
+ */
 export function unresolvedNames(text: string, addresses: Addresses): readonly string[] {
   return (
     [
@@ -41,7 +45,7 @@ export function unresolvedNames(text: string, addresses: Addresses): readonly st
   });
 }
 
-/** The lines of /etc/environment for these addresses. */
+/** Returns the variables to set in /etc/environment for these addresses. */
 export function environmentVariables(addresses: Addresses): readonly (readonly [string, string])[] {
   const all: readonly (readonly [string, string | undefined])[] = [
     ['COREOS_PUBLIC_IPV4', addresses.publicIpv4],

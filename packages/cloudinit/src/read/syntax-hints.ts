@@ -1,9 +1,10 @@
-// An error of syntax in the words of who wrote the file: which line is meant, and what to change.
+// Turns a YAML syntax error into advice for the file's author: which line is at fault, and how to
+// fix it.
 import { explainCharacter, strangeMark } from './characters.js';
 import type { Position } from './tree-node.js';
 import type { YamlLines } from './yaml-lines.js';
 
-/** Text that people paste and tools leave behind, by the text where YAML fails. */
+/** Hints for common paste and tool mistakes, matched against the text at the error position. */
 const leftovers: readonly (readonly [RegExp, string])[] = [
   [/^(?:<{7}|={7}|>{7})/, 'a merge conflict was never resolved'],
   [/^```/, 'this is a Markdown code fence: remove the line'],
@@ -13,14 +14,14 @@ const leftovers: readonly (readonly [RegExp, string])[] = [
 
 const template = /\{\{.*?\}\}|\{%.*?%\}/;
 
-/** Explains the braces of an unrendered template, which YAML reads as maps. */
+/** The hint for the braces of an unrendered template, which YAML parses as maps. */
 export const templateWords = 'is a template that was never filled in';
 
 export type SyntaxError = { readonly at: Position; readonly hint: string | undefined };
 
-/** `message` is libyaml's; `at` is where the YAML library stopped. */
+/** `message` is libyaml's error message, and `position` is where the YAML library stopped. */
 export function explainSyntax(message: string, at: Position, lines: YamlLines): SyntaxError {
-  // An error of a whole document is noticed behind it.
+  // An error that affects a whole document is only detected on a later line.
   const line = message.endsWith('<document start>') ? lines.above(at) : at.line;
   const unfilled = template.exec(lines.at(line))?.[0];
   if (unfilled !== undefined) return { at, hint: `${unfilled} ${templateWords}` };
@@ -69,7 +70,7 @@ function noColon(at: Position, lines: YamlLines): string {
     : `\`${text}\` is not followed by ":"`;
 }
 
-/** The key of a `|` or `>` whose text begins too far left to be one. */
+/** Returns the key of a `|` or `>` block scalar whose content is not indented enough. */
 function blockAbove(at: Position, lines: YamlLines): string | undefined {
   const column = lines.columnOf(at.line);
   const above = lines.above({ line: at.line, column });

@@ -1,17 +1,23 @@
-// The lines of a text as an editor counts them.
+// Splits text into lines the way an editor counts them.
 
 let last: { readonly text: string; readonly lines: readonly string[] } = { text: '', lines: [''] };
 
-/** Without their ends. The last answer is kept, since a report asks for each of its findings. */
+/**
+ * Returns the lines without their line endings. The last result is cached, because a report needs
+ * the lines again for each finding.
+ */
 export function textLines(text: string): readonly string[] {
   if (last.text !== text) last = { text, lines: splitLines(text) };
   return last.lines;
 }
 
-/** Most texts have the line ends of Linux alone, which are found many times sooner. */
+/**
+ * Most texts have only LF line endings, and splitting on a string is many times faster than on a
+ * regular expression.
+ */
 export function splitLines(text: string): string[] {
   return text.split(text.includes('\r') ? lineEnd : '\n');
 }
 
-/** Also that of an old Mac, and that of a file which was converted twice. */
+/** Matches LF, CRLF, the CR of classic Mac OS, and the CRCRLF of a file that was converted twice. */
 const lineEnd = /(?<!\r)\r+\n|[\r\n]/;

@@ -1,18 +1,24 @@
-// The tree of a YAML text: values with their places.
+// The node types of the YAML tree. Each node has its source position.
 
 export type Position = { readonly line: number; readonly column: number };
 
 export type MapNode = {
   readonly kind: 'map';
-  /** In order; a key may come twice. Keys of `<<` come first and only where no own key is. */
+  /**
+   * In source order, including duplicate keys. Entries merged with `<<` come first, unless the map
+   * itself defines their key.
+   */
   readonly entries: readonly MapEntry[];
   readonly at: Position;
 };
 
 export type MapEntry = {
-  /** With "_" for every "-". */
+  /** The normalized key, with each "-" replaced by "_". */
   readonly key: string;
-  /** As written; undefined for what is no text, which no search finds. */
+  /**
+   * The key as written. Undefined if it is not a string, because the original's line search cannot
+   * find such a key.
+   */
   readonly written: string | undefined;
   readonly keyAt: Position;
   readonly value: TreeNode;
@@ -26,11 +32,11 @@ export type ListNode = {
 
 export type ScalarNode = {
   readonly kind: 'scalar';
-  /** As written, without quotes. */
+  /** The source text, without quotes. */
   readonly text: string;
   readonly type: 'string' | 'bool' | 'int' | 'float';
   readonly value: string | boolean | number | bigint;
-  /** The bytes of a `!!binary`. */
+  /** The decoded bytes of a `!!binary` scalar. */
   readonly bytes?: Buffer;
   readonly at: Position;
 };
@@ -41,7 +47,10 @@ export type TreeNode = MapNode | ListNode | ScalarNode | NullNode;
 
 export type KeyName = Pick<MapEntry, 'key' | 'written'>;
 
-/** A key that is no text is named as Go's Printf does. */
+/**
+ * Returns the normalized and the raw key. A key that is not a string is formatted the way Go's
+ * Printf formats it with %s.
+ */
 export function keyName(key: ScalarNode | NullNode): KeyName {
   if (key.kind === 'null') return { key: '%!s(<nil>)', written: undefined };
   if (key.type === 'string') return { key: key.text.replaceAll('-', '_'), written: key.text };

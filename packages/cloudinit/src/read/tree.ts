@@ -1,5 +1,6 @@
-// YAML 1.1 as a small tree with positions: maps with keys as written, lists, scalars as written and
-// as decoded. Sizes, depth and aliases are bounded, so that no input can blow up.
+// Parses YAML 1.1 into a small tree with source positions. Maps keep their keys as written, and
+// scalars keep both their source text and their decoded value. Size, depth and aliases are limited,
+// so that no input can exhaust resources.
 import { readLibraryTree } from './library-tree.js';
 import { inMebibytes, limits } from './limits.js';
 import { readPlainTree } from './plain-tree.js';
@@ -22,9 +23,9 @@ export function readTree(text: string): TreeResult {
   }
 }
 
-/** The place where a text grows larger than it may be. */
+/** If the text is too large, returns a problem at the position where it exceeds the limit. */
 function beyondLimit(text: string): YamlProblem | undefined {
-  // A character has three bytes at most.
+  // A UTF-16 code unit takes at most three bytes in UTF-8.
   if (text.length * 3 <= limits.textBytes) return undefined;
   const bytes = Buffer.from(text);
   if (bytes.length <= limits.textBytes) return undefined;
@@ -37,10 +38,14 @@ function beyondLimit(text: string): YamlProblem | undefined {
   });
 }
 
-/** The value of a key. A key that comes again adds to maps and lists, and replaces the rest. */
+/**
+ * Returns the value of `key` in a map. If the key is repeated, its maps or lists are merged, and
+ * otherwise the last non-null value wins.
+ */
 export function valueOf(node: TreeNode | undefined, key: string): TreeNode | undefined {
   if (node?.kind !== 'map') return undefined;
-  // Each key is asked for many times, and hardly any comes twice. An iterator would make an object at each step.
+  // Hot path: keys are looked up many times and rarely repeated. An indexed loop avoids the
+  // iterator's allocation per step.
   const { entries } = node;
   let first: MapEntry | undefined;
   let isRepeated = false;
@@ -53,7 +58,6 @@ export function valueOf(node: TreeNode | undefined, key: string): TreeNode | und
   return isRepeated ? joinedValue(entries, key) : first?.value;
 }
 
-/** The value of a key that comes several times. */
 function joinedValue(entries: readonly MapEntry[], key: string): TreeNode | undefined {
   const all = entries.flatMap((entry) => (entry.key === key ? [entry.value] : []));
   const last = all.findLast(({ kind }) => kind !== 'null') ?? all[0];
@@ -66,7 +70,7 @@ function joinedValue(entries: readonly MapEntry[], key: string): TreeNode | unde
   return last;
 }
 
-/** The last entry of a map with this key in underscore form. */
+/** Returns the last entry with this key, which must be spelled with underscores. */
 export function entryOf(node: TreeNode | undefined, key: string): MapEntry | undefined {
   return node?.kind === 'map' ? node.entries.findLast((entry) => entry.key === key) : undefined;
 }

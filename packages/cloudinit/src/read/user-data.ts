@@ -1,4 +1,5 @@
-// User-data as bytes: unpacked when it is gzip, then text as editors of all kinds save it.
+// Decodes user-data from bytes: decompresses gzip, then decodes the text encodings that editors
+// commonly save.
 import { decodeText } from '@corral/kit';
 import { gunzip } from './content.js';
 import { CloudinitError } from './errors.js';
@@ -6,19 +7,19 @@ import { inMebibytes, limits } from './limits.js';
 import { markNote } from './wrapping.js';
 import type { Note } from './wrapping.js';
 
-/** Whoever reads user-data from a file or a stream stops here. */
+/** The maximum number of bytes of user-data to read from a file or stream. */
 export const userDataBytesMax: number = limits.textBytes;
 
 export type SavedText = {
   readonly text: string;
-  /** Notes on how other machines read the file. */
+  /** Warnings about file formats that Corral accepts but real CoreOS machines do not. */
   readonly notes: readonly Note[];
 };
 
 /**
- * User-data as it was saved. Gzip is told by its first two bytes and unpacked once. Throws
- * CloudinitError E_USER_DATA when the gzip is damaged or grows too large, and TextEncodingError for bytes
- * that are no text.
+ * Decodes user-data as it was saved. Gzip is detected by its first two bytes and decompressed once.
+ * Throws a CloudinitError (E_USER_DATA) if the gzip data is corrupt or too large, and a
+ * TextEncodingError if the bytes are not text.
  */
 export function readUserData(bytes: Buffer): SavedText {
   const plain = isGzip(bytes) ? unpacked(bytes) : bytes;
@@ -28,7 +29,7 @@ export function readUserData(bytes: Buffer): SavedText {
   return { text: decodeText(plain), notes };
 }
 
-/** The text alone; throws as readUserData does. */
+/** Like `readUserData`, but returns only the text. */
 export function userDataText(bytes: Buffer): string {
   return readUserData(bytes).text;
 }
@@ -45,7 +46,7 @@ function unpacked(bytes: Buffer): Buffer {
   throw new CloudinitError('E_USER_DATA', message);
 }
 
-/** Other machines look for a first line that ends in "\\n", and know UTF-8 without a mark alone. */
+/** Real CoreOS machines require a first line that ends in LF, and only accept UTF-8 without a byte order mark. */
 function noteOnBytes(bytes: Buffer): string | undefined {
   const start = bytes.toString('latin1', 0, 3);
   if (start === '\u00ef\u00bb\u00bf') return markNote.message;
@@ -56,7 +57,10 @@ function noteOnBytes(bytes: Buffer): string | undefined {
   return 'CoreOS rejects CR line endings: save the file with LF or CRLF';
 }
 
-/** A JSON object that says it is an Ignition config; those are for another program. */
+/**
+ * Whether the text is a JSON object that declares itself an Ignition config, which is meant for
+ * another program.
+ */
 export function isIgnition(text: string): boolean {
   let value: unknown;
   try {

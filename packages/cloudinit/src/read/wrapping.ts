@@ -1,17 +1,17 @@
-// Things that tools, web pages and chats leave around a cloud-config: a byte-order mark, a document mark, a
-// fence of Markdown, empty lines, an indentation. CoreOS wants the header in the first line, at the
-// left edge, so each of them is worth a word.
+// Strips what tools, web pages and chat programs leave around a cloud-config: a byte order mark, a
+// document marker, a Markdown code fence, empty lines or indentation. CoreOS requires the header
+// unindented on the first line, so each of these produces a warning.
 import { splitLines } from './text-lines.js';
 import type { Position } from './tree-node.js';
 
-/** Says how other machines read a file as it is saved. */
+/** A warning about how a real CoreOS machine would treat the file as it is saved. */
 export type Note = Position & {
   readonly rule: 'mark-before-header' | 'file-form';
   readonly message: string;
 };
 
 export type Unwrapped = {
-  /** With "\n" at the end of each line. All that counts keeps its line and column. */
+  /** The text with LF line endings. All significant content keeps its line and column. */
   readonly text: string;
   readonly notes: readonly Note[];
 };
@@ -23,19 +23,20 @@ export const markNote: Note = {
   message: 'CoreOS rejects a file with a byte-order mark: save it without one',
 };
 
-/** Text that may stand before the header: whole lines, then blanks. */
+/** Matches what may precede the header: blank, comment, "---" and code fence lines, then indentation. */
 const lead =
   /^(?:[ \t]*(?:---[ \t]*|(?:```|~~~)[^\n]*|#(?:[ \t#][^\n]*)?)?\n)*[ \t]*(?=#cloud-config(?:[^\S\n]|\u0085)*(?:\n|$))/;
 
-/** The text as if it began with its header; undefined when it is no cloud-config. */
+/** Returns the text as if it started with its header, or undefined if it is not a cloud-config. */
 export function unwrap(given: string): Unwrapped | undefined {
-  // To YAML each of them ends a line, also where a file has several.
+  // Strip byte order marks and normalize line endings. YAML accepts every kind of line ending, even
+  // mixed in one file.
   const unmarked = given.replace(/^\uFEFF+/, '');
   const text = unmarked.includes('\r') ? splitLines(unmarked).join('\n') : unmarked;
   const before = lead.exec(text)?.[0];
   if (before === undefined) return undefined;
   const end = closingFence(text, before.length - before.lastIndexOf('\n') - 1);
-  // Blanks, since a second mark would begin a second document.
+  // Replace the preamble with spaces, because a second "---" marker would start a second document.
   const unwrapped = before.replace(/\S/g, ' ') + text.slice(before.length, end);
   const notes = [
     ...(given.startsWith('\uFEFF') ? [markNote] : []),
@@ -45,7 +46,7 @@ export function unwrap(given: string): Unwrapped | undefined {
   return { text: unwrapped, notes };
 }
 
-/** Where the last line begins, if it is a fence further left than any text of a config. */
+/** Returns the offset of the last line if it is a code fence that is indented no further than the header. */
 function closingFence(text: string, indentation: number): number | undefined {
   const end = text.trimEnd();
   const begin = end.lastIndexOf('\n') + 1;

@@ -1,7 +1,8 @@
-// The lines around an error of syntax: what stands above it, and where libyaml notices it.
+// Inspects the lines around a YAML syntax error, to find its context and the line where libyaml
+// would detect it.
 import type { Position } from './tree-node.js';
 
-/** A colon that ends a key. */
+/** Matches the colon that ends a key. */
 const colon = /:(?=\s|$)/;
 
 export class YamlLines {
@@ -11,7 +12,7 @@ export class YamlLines {
     this.#lines = text.split(/\r?\n/);
   }
 
-  /** Counted from 1. */
+  /** Returns the text of the line with this 1-based number. */
   at(line: number): string {
     return this.#lines[line - 1] ?? '';
   }
@@ -20,24 +21,27 @@ export class YamlLines {
     return this.at(line).slice(column - 1);
   }
 
-  /** The place itself, or that of the text below it when it is on a line without any. */
+  /**
+   * If `position` is on a blank or comment line, returns the start of the next line with content.
+   * Otherwise returns `position`.
+   */
   textFrom(at: Position): Position {
     let { line } = at;
     while (line < this.#lines.length && this.#isBlank(line)) line += 1;
     return line === at.line || this.#isBlank(line) ? at : { line, column: 1 };
   }
 
-  /** The key that begins a line, without the hyphens of a list; undefined when there is none. */
+  /** Returns the key at the start of a line, after any list hyphens, or undefined if there is none. */
   keyOf(line: number): string | undefined {
     return /^[\s-]*([^\s#-][^:]*):(?=\s|$)/.exec(this.at(line))?.[1]?.trimEnd();
   }
 
-  /** Where a line's text begins, behind the hyphens of a list. */
+  /** Returns the column where a line's content starts, after any list hyphens. */
   columnOf(line: number): number {
     return (/^\s*(?:- +)*/.exec(this.at(line))?.[0] ?? '').length + 1;
   }
 
-  /** The nearest line above that begins at this column or before it: 0 when there is none. */
+  /** Returns the nearest preceding line whose content starts at or before `column`, or 0 if there is none. */
   above({ line, column }: Position): number {
     for (let above = line - 1; above > 0; above -= 1) {
       if (!this.#isBlank(above) && this.columnOf(above) <= column) return above;
@@ -45,7 +49,7 @@ export class YamlLines {
     return 0;
   }
 
-  /** The line with the first colon from here on: that of the key which may not stand there. */
+  /** Returns the line of the first key colon at or after `position`. That colon belongs to the misplaced key. */
   colonFrom(at: Position): number {
     if (colon.test(this.from(at))) return at.line;
     for (let line = at.line + 1; line <= this.#lines.length; line += 1) {
@@ -54,7 +58,7 @@ export class YamlLines {
     return at.line;
   }
 
-  /** A text without a colon goes on while lines are indented further; what follows is this line. */
+  /** Returns the line after a plain scalar, which continues over further-indented lines that have no colon. */
   behindText(at: Position): number {
     for (let line = at.line + 1; line <= this.#lines.length; line += 1) {
       if (this.#isBlank(line)) continue;
@@ -63,7 +67,10 @@ export class YamlLines {
     return this.end;
   }
 
-  /** Where a quoted text ends that has to end on an earlier line; undefined when it never does. */
+  /**
+   * For a quote that is not closed on its own line, returns the next line with the same quote
+   * character, or undefined if there is none.
+   */
   quoteFrom({ line, column }: Position): number | undefined {
     const opened = this.at(line).slice(0, column);
     const quote = opened.lastIndexOf('"') > opened.lastIndexOf("'") ? '"' : "'";
@@ -71,21 +78,24 @@ export class YamlLines {
     return found < 0 ? undefined : found + 1;
   }
 
-  /** The first line up to this one whose value begins with a quote that does not end there. */
+  /** Returns the first line, up to `lastLine`, whose value opens a quote without closing it. */
   openQuote(last: number): number | undefined {
     const open = /(?:^|[:-] +)(?:"(?:\\.|[^"\\])*|'[^']*)$/;
     const found = this.#lines.findIndex((text, i) => i < last && open.test(text));
     return found < 0 ? undefined : found + 1;
   }
 
-  /** The text above ends in a value without quotes, which could go on here. */
+  /** Whether the previous non-blank line ends in an unquoted value, which could continue on `line`. */
   isPlainAbove(line: number): boolean {
     let above = line - 1;
     while (above > 0 && this.#isBlank(above)) above -= 1;
     return above > 0 && !/(:|[:-] +(["'[{|>&*!].*)?)$/.test(this.at(above));
   }
 
-  /** It begins behind the hyphen of a list above it, and before the text of its items. */
+  /**
+   * Whether the line is indented further than the hyphen of the preceding list, but less than the
+   * content of its items.
+   */
   isBetweenItems(line: number): boolean {
     const column = this.columnOf(line);
     if (/^\s*- /.test(this.at(line))) return false;
@@ -97,7 +107,7 @@ export class YamlLines {
     return false;
   }
 
-  /** The line behind the last one. */
+  /** The number of the line after the last one. */
   get end(): number {
     return this.#lines.length + (this.#lines.at(-1) === '' ? 0 : 1);
   }

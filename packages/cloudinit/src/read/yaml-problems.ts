@@ -1,5 +1,6 @@
-// Errors of a text as YAML: the place, libyaml's words, and the line that the original
-// prints, which counts from 0 for errors of the scanner and is 1 for those that come later.
+// Converts YAML errors into problems with a position, libyaml's message, and the line number that
+// the original prints. That number is 0-based for scanner errors, and always 1 for errors in later
+// phases.
 import type { Document, LineCounter } from 'yaml';
 import { nameCharacter } from './characters.js';
 import { explainSyntax } from './syntax-hints.js';
@@ -9,9 +10,9 @@ import { YamlLines } from './yaml-lines.js';
 export class YamlProblem extends Error {
   readonly rule: 'syntax' | 'limit';
   readonly at: Position;
-  /** The line of the original's report. */
+  /** The line number in the original's report. */
   readonly referenceLine: number;
-  /** Its words, where they would help nobody. */
+  /** The original's message. It differs from `message` if the original's wording is unhelpful. */
   readonly referenceMessage: string;
   readonly hint: string | undefined;
 
@@ -41,7 +42,7 @@ const endOfStream = 'found unexpected end of stream';
 const noStart = 'found character that cannot start any token';
 const noItem = "did not find expected '-' indicator";
 
-/** libyaml's texts for the errors of the library, by code and the beginning of its message. */
+/** Maps the YAML library's errors, by code and message pattern, to libyaml's messages. */
 const texts: readonly (readonly [string, RegExp, string])[] = [
   ['TAB_AS_INDENT', /^/, noStart],
   ['BAD_SCALAR_START', /^/, noStart],
@@ -63,7 +64,7 @@ const texts: readonly (readonly [string, RegExp, string])[] = [
   ['UNEXPECTED_TOKEN', /^/, noKey],
 ];
 
-/** The first error of a document; a directive that is not known is one, too. */
+/** Returns the document's first error. An unknown directive, which the library only warns about, also counts. */
 export function libraryProblem(
   document: Document,
   text: string,
@@ -85,7 +86,10 @@ export function libraryProblem(
   });
 }
 
-/** libyaml reads on where the library stops, so it notices some errors later and as others. */
+/**
+ * libyaml keeps reading past the point where the library stops, so it reports some errors on a
+ * later line or with a different message.
+ */
 function noticedByLibyaml(
   message: string,
   at: Position,
@@ -113,7 +117,8 @@ function noticedByLibyaml(
       if (/^[%@`]/.test(lines.from(at))) return { message: noStart, line };
       if (at.column > lines.columnOf(line)) return { message, line: lines.colonFrom(at) };
       if (lines.from(at).startsWith('- ')) return { message: noKey, line };
-      // The first key of a map may still be a text; a later one is a key without a colon.
+      // Without a colon, the first key of a map could still be a plain scalar. A later one is a key
+      // that lacks its colon.
       const above = lines.above(at);
       const isFirst = above === 0 || lines.columnOf(above) < at.column;
       return { message: isFirst ? values : noColon, line: lines.behindText(at) };
@@ -123,7 +128,7 @@ function noticedByLibyaml(
   }
 }
 
-/** A character that YAML does not allow, or one that stands for bytes that are no UTF-8. */
+/** Reports the first character that YAML forbids, including those that stand for invalid UTF-8 bytes. */
 export function controlCharacter(text: string): YamlProblem | undefined {
   const bad = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u0084\u0086-\u009f\ufffe\uffff]/;
   const at = text.search(bad);
@@ -134,7 +139,7 @@ export function controlCharacter(text: string): YamlProblem | undefined {
   return new YamlProblem('control characters are not allowed', place, { hint });
 }
 
-/** A value as Go's %#v prints it; for keys that are no text, such as an unrendered `{{ x }}`. */
+/** Formats a value like Go's %#v. Used for keys that are not scalars, such as an unrendered `{{ x }}`. */
 export function goSyntax(node: TreeNode): string {
   switch (node.kind) {
     case 'null':

@@ -1,4 +1,4 @@
-// The first source that can be read is used: all are tried at the same time, again and again.
+// Polls all data sources concurrently, and picks the first one that becomes available.
 // (coreos-cloudinit 1.9.3, coreos-cloudinit.go)
 import { backoff } from '@corral/kit';
 import type { Clock } from '@corral/kit';
@@ -6,7 +6,7 @@ import type { Source } from './source.js';
 
 const limitMs = 5 * 60_000;
 
-/** Undefined when none can be read within five minutes, or ever. */
+/** Resolves to undefined if no source becomes available within five minutes, or if none ever can. */
 export async function chooseSource(
   sources: readonly Source[],
   options: { readonly clock: Clock; readonly log: (line: string) => void },
@@ -23,7 +23,7 @@ export async function chooseSource(
   }
 }
 
-/** Rejects for a source that will never be there. */
+/** Rejects if the source is unavailable and cannot appear later. */
 async function whenReadable(
   source: Source,
   { clock, log }: { readonly clock: Clock; readonly log: (line: string) => void },

@@ -1,4 +1,5 @@
-// OpenStack's config drive, mounted at a folder. (coreos-cloudinit 1.9.3, datasource/configdrive)
+// The data source for a mounted OpenStack config drive. (coreos-cloudinit 1.9.3,
+// datasource/configdrive)
 import { join } from 'node:path';
 import { resolveBelow } from '@corral/units';
 import { limits } from '../read/limits.js';
@@ -31,7 +32,7 @@ function metadataOf(openstack: string): Metadata {
     hostname: textAt(machine, 'hostname'),
     sshKeys: keys.filter((key) => typeof key === 'string'),
     addresses: {},
-    // The path begins with a slash, and means the drive all the same.
+    // The path starts with a slash, but is relative to the drive.
     network:
       network === '' ? undefined : readIfThere(resolveBelow(openstack, network))?.toString('utf8'),
   };

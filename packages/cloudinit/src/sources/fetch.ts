@@ -1,4 +1,5 @@
-// User-data from wherever it can be had, and the way to the metadata beside it.
+// Fetches user-data from the first available source, and returns that source so that its metadata
+// can be fetched too.
 import { TextEncodingError, errorMessage } from '@corral/kit';
 import { CloudinitError } from '../read/errors.js';
 import { readUserData } from '../read/user-data.js';
@@ -10,11 +11,14 @@ import type { Source, Surroundings } from './source.js';
 
 export type Fetched = {
   readonly source: Source;
-  /** Undefined when it could not be read, which is told: the metadata count all the same. */
+  /**
+   * Undefined if the user-data could not be read. The error has been logged, and the source's
+   * metadata still applies.
+   */
   readonly saved: SavedText | undefined;
 };
 
-/** Undefined when no source can be read. */
+/** Resolves to undefined if no source is available. */
 export async function fetchUserData(
   choices: readonly SourceChoice[],
   surroundings: Surroundings,
@@ -37,7 +41,7 @@ export async function fetchUserData(
 
 function whyNoText(error: unknown, { place }: Source): string {
   if (error instanceof TextEncodingError) return `${place}: ${error.message}`;
-  // It says itself what it is about.
+  // These messages already include their context.
   if (error instanceof CloudinitError && error.code === 'E_USER_DATA') return error.message;
   return `Failed fetching user-data from datasource: ${errorMessage(error)}`;
 }

@@ -1,5 +1,5 @@
-// HTTP as all sources use it: one question whether a service is there, and GET with retries for what it tells.
-// (coreos-cloudinit 1.9.3, pkg/http_client.go)
+// The HTTP client that all sources share: a single request to check availability, and GET with
+// retries to fetch data. (coreos-cloudinit 1.9.3, pkg/http_client.go)
 import {
   TooLargeError,
   backoff,
@@ -35,7 +35,7 @@ export class Fetcher {
     };
   }
 
-  /** Why one GET does not succeed; undefined when it does. */
+  /** Sends one GET request. Resolves to the reason why it failed, or to undefined if it succeeded. */
   async whyNot(
     url: string,
     signal: AbortSignal,
@@ -45,12 +45,13 @@ export class Fetcher {
       const { status } = await this.#ask(checked(url), headers, limits.textBytes, signal);
       return isGood(status) ? undefined : `${withoutPassword(url)} returned HTTP status ${status}`;
     } catch (error) {
-      // The source is there: waiting would not help, and reading it reports the limit.
+      // An oversized response means that the source is available. Waiting would not help, and
+      // reading it will report the limit.
       return exceededLimit(error) === undefined ? errorMessage(error) : undefined;
     }
   }
 
-  /** Throws CloudinitError E_NOT_FOUND for an answer of 4xx, else E_FETCH. */
+  /** Throws a CloudinitError: E_NOT_FOUND for a 4xx response, and E_FETCH for any other failure. */
   async get(
     url: string,
     headers: Headers = {},
@@ -85,7 +86,7 @@ export class Fetcher {
     throw new CloudinitError('E_FETCH', `${message} (${withoutPassword(url)})`);
   }
 
-  /** Empty where the service does not know the path. */
+  /** Like `get`, but resolves to an empty buffer for a 4xx response. */
   async getIfThere(url: string, headers: Headers = {}, bytesMax?: number): Promise<Buffer> {
     try {
       return await this.get(url, headers, bytesMax);
@@ -126,7 +127,7 @@ function isGood(status: number): boolean {
   return status >= 200 && status < 300;
 }
 
-/** The URL itself. Throws CloudinitError E_FETCH for what is none of http or https. */
+/** Returns `url`. Throws a CloudinitError (E_FETCH) unless it is a valid http or https URL. */
 function checked(url: string): string {
   if (url === '') throw new CloudinitError('E_FETCH', 'URL is empty. Skipping.');
   if (/^https?:/i.test(url) && URL.canParse(url)) return url;

@@ -1,10 +1,10 @@
-// Files that sources read.
+// File helpers for the data sources.
 import { statSync } from 'node:fs';
 import { TooLargeError, readLimitedSync, systemErrorCode } from '@corral/kit';
 import { CloudinitError } from '../read/errors.js';
 import { limits } from '../read/limits.js';
 
-/** Throws CloudinitError E_USER_DATA for a file above the limit, or the system's error. */
+/** Throws a CloudinitError (E_USER_DATA) if the file exceeds `bytesMax`. System errors are rethrown. */
 export function readSourceFile(path: string, bytesMax: number): Buffer {
   try {
     return readLimitedSync(path, bytesMax);
@@ -14,7 +14,6 @@ export function readSourceFile(path: string, bytesMax: number): Buffer {
   }
 }
 
-/** Undefined when there is none. */
 export function readIfThere(
   path: string,
   bytesMax: number = limits.metadataBytes,
@@ -27,7 +26,10 @@ export function readIfThere(
   }
 }
 
-/** For `Source.whyNot`. A path that may not be looked at counts as there: reading it gives the reason. */
+/**
+ * Implements `DataSource.checkAvailability` for a path. An inaccessible path counts as available,
+ * so that reading it reports the real error.
+ */
 export function whyNotThere(path: string): string | undefined {
   try {
     const isThere = statSync(path, { throwIfNoEntry: false }) !== undefined;

@@ -1,7 +1,7 @@
-// JSON of others: what is not as it should be counts as missing.
+// Lenient accessors for JSON from metadata services. A value of the wrong type counts as missing.
 import { errorMessage } from '@corral/kit';
 
-/** An error names the place. */
+/** `location` is the file or URL to name in error messages. */
 export function parseJson(bytes: Buffer, place: string): unknown {
   try {
     // Some editors begin a file with a byte order mark.

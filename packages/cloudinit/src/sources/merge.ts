@@ -1,10 +1,10 @@
-// User-data and the metadata of its platform as one config. (coreos-cloudinit 1.9.3, coreos-cloudinit.go,
-// mergeConfigs)
+// Merges user-data with the platform's metadata into one config. (coreos-cloudinit 1.9.3,
+// coreos-cloudinit.go, mergeConfigs)
 import type { CloudConfig } from '../config/cloud-config.js';
 import type { Addresses } from '../read/substitute.js';
 import type { Metadata } from './source.js';
 
-/** The user's host name counts, and the keys of both. */
+/** The hostname in the user-data takes precedence. The SSH keys of both are combined. */
 export function mergeMetadata(
   config: CloudConfig,
   { hostname, sshKeys }: Metadata,
@@ -21,7 +21,10 @@ export function mergeMetadata(
   };
 }
 
-/** Those of the platform; where it has none, those of /etc/environment, which units hand in. */
+/**
+ * Prefers the platform's addresses. Falls back to the variables from /etc/environment, which the
+ * systemd unit passes in.
+ */
 export function addressesFrom(
   { addresses }: Pick<Metadata, 'addresses'>,
   environment: Readonly<Record<string, string | undefined>>,

@@ -1,5 +1,5 @@
-// The metadata services of clouds: a root URL, user-data and metadata below it. A path that a service does not
-// know is empty. (coreos-cloudinit 1.9.3, datasource/metadata/metadata.go)
+// Data sources for cloud metadata services, which serve user-data and metadata under a root URL. An
+// unknown path counts as empty. (coreos-cloudinit 1.9.3, datasource/metadata/metadata.go)
 import { withoutPassword } from '@corral/kit';
 import { parseAddress } from '../netconf/addresses.js';
 import { limits } from '../read/limits.js';
@@ -11,11 +11,11 @@ import type { Metadata, Source } from './source.js';
 
 type Service = {
   readonly type: string;
-  /** Asked for, to learn whether the service is there. */
+  /** The path that is requested to check whether the service is available. */
   readonly probe: string;
   readonly userData: string;
   readonly headers?: Headers;
-  /** Asks for a path below the root. */
+  /** Fetches the metadata. `read` requests a path relative to the root URL. */
   readonly metadata: (read: (path: string) => Promise<Buffer>) => Promise<Metadata>;
 };
 
@@ -36,7 +36,7 @@ export function serviceSource(name: ServiceName, given: string, fetcher: Fetcher
 const ec2Version = '2009-04-04/';
 const below = `${ec2Version}meta-data`;
 
-/** Amazon EC2 and clouds that speak like it. (coreos-cloudinit 1.9.3, datasource/metadata/ec2) */
+/** Amazon EC2 and compatible clouds. (coreos-cloudinit 1.9.3, datasource/metadata/ec2) */
 const ec2: Service = {
   type: 'ec2-metadata-service',
   probe: ec2Version,
@@ -88,7 +88,7 @@ const gce: Service = {
 
 const digitaloceanVersion = 'metadata/v1';
 
-/** (coreos-cloudinit 1.9.3, datasource/metadata/digitalocean) */
+/** DigitalOcean. (coreos-cloudinit 1.9.3, datasource/metadata/digitalocean) */
 const digitalocean: Service = {
   type: 'digitalocean-metadata-service',
   probe: digitaloceanVersion,
@@ -131,7 +131,7 @@ const packet: Service = {
   },
 };
 
-/** The last one of each kind counts. */
+/** If there are several addresses of one kind, the last one wins. */
 function addressesOf(all: readonly unknown[]): Addresses {
   const found: { -readonly [Name in keyof Addresses]: Addresses[Name] } = {};
   for (const one of all) {

@@ -1,4 +1,5 @@
-// A source for each flag that names one. Only what is asked for is loaded: this program starts at each boot.
+// Creates the data source for each -from-* flag. Modules are imported on demand, because this
+// program runs on every boot.
 import { join } from 'node:path';
 import type { Fetcher } from './fetcher.js';
 import type { ServiceName } from './metadata-service.js';
@@ -18,7 +19,7 @@ export type SourceChoice = {
     | 'from-proc-cmdline'
     | 'from-vmware-guestinfo'
     | 'from-vmware-ovf-env';
-  /** `true` for flags that are on or off. */
+  /** The flag's value, which is "true" for a boolean flag. */
   readonly value: string;
 };
 

@@ -1,4 +1,4 @@
-// User-data without metadata: a file, or what a URL gives, which may stand on the command line of the kernel.
+// Data sources without metadata: a file, a URL, or a URL on the kernel command line.
 import { withoutPassword } from '@corral/kit';
 import { limits } from '../read/limits.js';
 import type { Fetcher } from './fetcher.js';
@@ -25,7 +25,7 @@ export function urlSource(url: string, fetcher: Fetcher): Source {
   };
 }
 
-/** On the command line of the kernel. (coreos-cloudinit 1.9.3, datasource/proc_cmdline) */
+/** The kernel parameter that holds the URL. (coreos-cloudinit 1.9.3, datasource/proc_cmdline) */
 const key = 'cloud-config-url';
 
 export function procCmdlineSource(
@@ -38,13 +38,13 @@ export function procCmdlineSource(
     type: 'proc-cmdline',
     place: withoutPassword(url),
     mayAppear: false,
-    // Whether somebody answers there is seen when it is asked for the user-data.
+    // The URL is not contacted until the user-data is fetched.
     whyNot: () => (url === '' ? `there is no ${key}=URL in ${file}` : undefined),
     userData: () => fetcher.get(url, {}, limits.textBytes),
   };
 }
 
-/** The last one counts; empty without one. */
+/** Returns the value of the last cloud-config-url parameter, or '' if there is none. */
 function urlOnCommandLine(text: string, log: (line: string) => void): string {
   let url = '';
   for (const word of text.trim().split(' ')) {
@@ -57,7 +57,7 @@ function urlOnCommandLine(text: string, log: (line: string) => void): string {
   return url;
 }
 
-/** CloudSigma tells its servers over the second serial port, which nothing here can read. */
+/** CloudSigma provides its server context on the second serial port, which this program cannot read. */
 export function cloudsigmaSource(productFile: string): Source {
   return {
     type: 'server-context',

@@ -1,11 +1,11 @@
-// Which proxy stands before a target, by the variables that Go programs read. (Go, net/http,
-// ProxyFromEnvironment)
+// Selects the HTTP proxy for a URL from the same environment variables that Go programs read. (Go,
+// net/http, ProxyFromEnvironment)
 import { unbracketed } from '@corral/kit';
 
 export function proxyFrom(
   environment: Readonly<Record<string, string | undefined>>,
 ): (target: URL) => string | undefined {
-  // An empty one counts as not set.
+  // An empty variable counts as unset.
   const read = (name: string): string =>
     [name, name.toLowerCase()].map((one) => environment[one] ?? '').find((one) => one !== '') ?? '';
   const exceptions = read('NO_PROXY')
@@ -14,7 +14,7 @@ export function proxyFrom(
   return (target) => {
     const proxy = read(target.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY');
     const host = unbracketed(target.hostname).toLowerCase();
-    // This machine itself is never behind one.
+    // Loopback addresses never use a proxy.
     const isHere = host === 'localhost' || host === '::1' || host.startsWith('127.');
     const port = target.port === '' ? (target.protocol === 'https:' ? '443' : '80') : target.port;
     const isDirect = isHere || exceptions.some((one) => covers(one, host, port));
@@ -22,7 +22,7 @@ export function proxyFrom(
   };
 }
 
-/** `example.com` stands for what is below it, too; `*` for all. */
+/** An entry such as `example.com` also matches its subdomains, and `*` matches every host. */
 function covers(exception: string, host: string, port: string): boolean {
   if (exception === '' || exception === '*') return exception === '*';
   const [, name = exception, onlyPort = port] = /^(.*[^:]):(\d+)$/.exec(exception) ?? [];

@@ -1,16 +1,18 @@
-// Where user-data and metadata come from. One source is used at a time; they are never merged.
+// The interface of a data source, which provides user-data and metadata. Only one source is used
+// per run, and sources are never merged.
 import type { Clock } from '@corral/kit';
 import type { Run } from '@corral/units';
 import type { Addresses } from '../read/substitute.js';
 
-/** A platform's facts about its machine. */
+/** The information that a cloud platform provides about a machine. */
 export type Metadata = {
   readonly hostname: string;
   readonly sshKeys: readonly string[];
   readonly addresses: Addresses;
   /**
-   * For -convert-netconf: text on a config drive, all that DigitalOcean and Packet tell as parsed JSON, an
-   * object of VMware's keys; undefined where the platform says nothing.
+   * The input for -convert-netconf: text for a config drive, the whole parsed JSON document for
+   * DigitalOcean and Packet, or an object of guestinfo keys for VMware. Undefined if the platform
+   * provides none.
    */
   readonly network: unknown;
 };
@@ -25,33 +27,33 @@ export const noMetadata: Metadata = {
 type Awaitable<T> = T | Promise<T>;
 
 export type Source = {
-  /** The original's name for its kind. */
+  /** The original's name for this type of source. */
   readonly type: string;
-  /** The name of its user-data in messages: a file or a URL. */
+  /** The file or URL of the user-data, for messages. */
   readonly place: string;
-  /** False for what does not come while one waits. */
+  /** Whether an unavailable source may become available later, so that polling makes sense. */
   readonly mayAppear: boolean;
-  /** Why it cannot be read now; undefined when it can. */
+  /** Returns the reason why the source cannot be read now, or undefined if it is available. */
   whyNot(signal: AbortSignal): Awaitable<string | undefined>;
-  /** Empty where there is none. */
+  /** Returns an empty buffer if there is no user-data. */
   userData(): Awaitable<Buffer>;
-  /** Not there where the source never has any. */
+  /** Absent if this type of source has no metadata. */
   metadata?(): Awaitable<Metadata>;
 };
 
-/** The machine that the program runs on; tests have their own. */
+/** The machine that the program runs on. Tests pass a fake. */
 export type Machine = {
-  /** Its file system. */
+  /** The root of the machine's file system. */
   readonly root: string;
   readonly clock: Clock;
   readonly run: Run;
-  /** GitHub's API, with a slash at its end. */
+  /** The base URL of GitHub's API, with a trailing slash. */
   readonly githubApi: string;
 };
 
 export type Surroundings = Machine & {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly log: (line: string) => void;
-  /** How often a URL is asked before it counts as dead. */
+  /** The maximum number of attempts to fetch a URL. */
   readonly fetchAttempts: number;
 };

@@ -1,4 +1,4 @@
-// SSH keys that somebody else has: a user of GitHub, or a list at a URL. (coreos-cloudinit 1.9.3,
+// Fetches SSH keys from a GitHub user's account or from a list at a URL. (coreos-cloudinit 1.9.3,
 // initialize/github.go and ssh_keys.go)
 import { withoutPassword } from '@corral/kit';
 import type { KeySource } from '../config/cloud-config.js';

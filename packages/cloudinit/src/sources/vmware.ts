@@ -1,5 +1,5 @@
-// VMware: keys that its administrator sets for a machine, in an OVF environment or one by one.
-// (coreos-cloudinit 1.9.3, datasource/vmware)
+// Data sources for VMware's guestinfo keys, which an administrator sets for a VM. They are read
+// from an OVF environment or queried individually. (coreos-cloudinit 1.9.3, datasource/vmware)
 import { isIP } from 'node:net';
 import { decodeText, errorMessage } from '@corral/kit';
 import type { Run } from '@corral/units';
@@ -12,10 +12,10 @@ import { readIfThere, whyNotThere } from './files.js';
 import type { Metadata, Source } from './source.js';
 import { elementsAt, parseXml } from './xml.js';
 
-/** The value of a key without its `guestinfo.`; empty without one. */
+/** Reads a key, given without its `guestinfo.` prefix. Resolves to '' if the key is not set. */
 type Read = (key: string) => Promise<string>;
 
-/** An OVF environment in a file. */
+/** Reads the keys from an OVF environment file. */
 export function ovfSource(file: string, fetcher: Fetcher): Source {
   const read = (): Read => {
     const bytes = readIfThere(file) ?? Buffer.alloc(0);
@@ -39,7 +39,10 @@ const asker = 'vmware-rpctool';
 const instead =
   'pass an OVF environment with -from-vmware-ovf-env=FILE, or a file with -from-file=FILE';
 
-/** The hypervisor's back door, which needs instructions that only its own tools have. */
+/**
+ * Reads the keys through the hypervisor's backdoor channel. That takes special CPU instructions, so
+ * VMware's own tool does it.
+ */
 export function guestinfoSource(productFile: string, run: Run, fetcher: Fetcher): Source {
   const ask: Read = async (key) => {
     const { code, output } = await run(asker, [`info-get guestinfo.${key}`]);

@@ -1,4 +1,5 @@
-// Azure: what its agent leaves in a folder. (coreos-cloudinit 1.9.3, datasource/waagent)
+// The data source for Azure, which reads the files that the Azure agent writes to its directory.
+// (coreos-cloudinit 1.9.3, datasource/waagent)
 import { join } from 'node:path';
 import { decodeText, errorMessage } from '@corral/kit';
 import { parseAddress } from '../netconf/addresses.js';

@@ -1,5 +1,5 @@
-// The little XML that Azure and VMware write: elements with their attributes, names without their prefixes.
-// Text between elements is of no use here.
+// A minimal parser for the XML that Azure and VMware write. It keeps elements and attributes,
+// strips namespace prefixes, and ignores text content.
 
 export type XmlElement = {
   readonly name: string;
@@ -12,7 +12,7 @@ const attribute = String.raw`\s+(${name})\s*=\s*("[^"<]*"|'[^'<]*')`;
 const skipped = /<!--[^]*?-->|<!\[CDATA\[[^]*?\]\]>|<\?[^]*?\?>|<![A-Z][^>]*>/y;
 const tag = new RegExp(`<(/?)(${name})((?:${attribute})*)\\s*(/?)>`, 'y');
 
-/** The outermost element. Throws for what is no XML, with the line. */
+/** Returns the root element. Throws an error with the line number if the XML is malformed. */
 export function parseXml(text: string): XmlElement {
   const root = { name: '', attributes: new Map<string, string>(), children: [] as XmlElement[] };
   const open: { readonly name: string; readonly children: XmlElement[] }[] = [root];
@@ -45,7 +45,7 @@ export function parseXml(text: string): XmlElement {
   return first;
 }
 
-/** The elements that a path of names leads to. */
+/** Returns the descendants at the given path of element names. */
 export function elementsAt(element: XmlElement, ...path: readonly string[]): readonly XmlElement[] {
   return path.reduce<readonly XmlElement[]>(
     (found, wanted) =>

@@ -1,9 +1,9 @@
-// The hunks of a difference lead from one text to the other.
+// Tests that applying the hunks of a diff to the first text yields the second.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { changedLines } from '../../src/explain/changed-lines.js';
 
-/** As patch(1) reads them; throws where a line of `before` is another one. */
+/** Applies hunks like patch(1). Throws if a context or removed line does not match `before`. */
 function patched(before: readonly string[], hunks: readonly string[]): readonly string[] {
   const after: string[] = [];
   let at = 0;

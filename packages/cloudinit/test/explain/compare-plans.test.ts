@@ -1,4 +1,4 @@
-// Two cloud-configs are compared by what they do, and secrets are not told.
+// Tests that two cloud-configs are compared by their effects, without revealing secrets.
 import { describe, expect, it } from 'vitest';
 import { comparePlans } from '../../src/explain/compare-plans.js';
 import type { PlanChange } from '../../src/explain/compare-plans.js';

@@ -1,4 +1,4 @@
-// A plan as people read it: true for each kind of step, with its line, and nothing secret.
+// Tests that each kind of step is described accurately, with its config line and without secrets.
 import { describe, expect, it } from 'vitest';
 import { explainPlan, explainWritten } from '../../src/explain/explain-plan.js';
 import type { ExplainedStep } from '../../src/explain/explain-plan.js';

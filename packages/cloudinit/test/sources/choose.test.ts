@@ -1,10 +1,10 @@
-// Which source is used, and how long the program waits for one.
+// Tests which data source is chosen, and how long the program waits for one.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { chooseSource } from '../../src/sources/choose.js';
 import type { Source } from '../../src/sources/source.js';
 
-/** Can be read from the given time on; notes when it was looked at. */
+/** A source that becomes available at `availableAtMs`, and records the time of each check. */
 function source(type: string, clock: ManualClock, fromMs: number, mayAppear = true) {
   const looked: number[] = [];
   const whyNot = (): string | undefined => {

@@ -1,4 +1,5 @@
-// GET as sources use it: what is tried again, what is final, and what is logged.
+// Tests the HTTP client of the data sources: which failures it retries, which are final, and what
+// it logs.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -1,4 +1,5 @@
-// Sources that are files: config drive, Azure's agent, VMware's environment, the kernel's command line.
+// Tests the file-based data sources: the config drive, the Azure agent, VMware's OVF environment
+// and the kernel command line.
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { configDriveSource } from '../../src/sources/config-drive.js';

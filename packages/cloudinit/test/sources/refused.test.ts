@@ -1,9 +1,13 @@
-// Sources that need more than this program has: they say why, and what to use instead.
+// Tests the sources that need special hardware or tools. If these are missing, the source says why,
+// and suggests an alternative.
 import { describe, expect, it } from 'vitest';
 import type { Finished } from '@corral/units';
 import { applyOn } from '../support/program.js';
 
-/** Runs the program on a machine of this make, whose guestinfo has these keys. */
+/**
+ * Runs the program on a machine with this DMI product name. `guestinfo` holds its guestinfo keys.
+ * If it is omitted, vmware-rpctool is not installed.
+ */
 function applyAt(product: string, flag: string, tool?: Readonly<Record<string, string>>) {
   const answer = (line: string): Finished => {
     const value = tool?.[line.replace('vmware-rpctool info-get guestinfo.', '')];

@@ -1,4 +1,5 @@
-// Metadata services of clouds: what the program makes of what they tell. Each is a server on this machine.
+// Tests how the program applies the responses of cloud metadata services. Each service is faked by
+// a local server.
 import { describe, expect, it } from 'vitest';
 import { runProgram } from '../support/program.js';
 import { temporaryFolder, treeText } from '../support/temporary.js';
@@ -9,7 +10,7 @@ const userData =
   '#cloud-config\nwrite_files:\n' +
   '  - {path: /a, content: "$public_ipv4 $private_ipv4 $public_ipv6 $private_ipv6"}\n';
 
-/** Runs the program with a flag that names a service with these answers. */
+/** Runs the program with `flag` pointing at a local service that returns `responses`. */
 async function applyFrom(flag: string, answers: Readonly<Record<string, Answer>>) {
   using folder = temporaryFolder();
   await using service = await localService(answers);

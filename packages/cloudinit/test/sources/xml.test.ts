@@ -1,4 +1,4 @@
-// The reader of XML, on what Azure and VMware write and on what nobody should.
+// Tests the XML parser on the syntax that Azure and VMware use, and on malformed input.
 import { randomPrng, seededPrng } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { elementsAt, parseXml } from '../../src/sources/xml.js';

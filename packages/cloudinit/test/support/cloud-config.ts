@@ -1,11 +1,11 @@
-// Cloud-configs as tests write them: what stands below the header.
+// Test helpers that parse and plan a cloud-config from its body, without the #cloud-config header.
 import { planCloudConfig } from '../../src/apply/plan.js';
 import type { Step } from '../../src/apply/plan.js';
 import { parseUserData } from '../../src/check/parse.js';
 import type { UserData } from '../../src/check/parse.js';
 import type { Addresses } from '../../src/read/substitute.js';
 
-/** Throws where the text is no cloud-config at all; findings are for the caller. */
+/** Throws if the text cannot be parsed as a cloud-config. The caller checks any findings. */
 export function readBody(body: string): Extract<UserData, { kind: 'cloud-config' }> {
   const data = parseUserData(`#cloud-config\n${body}`);
   if (data.kind !== 'cloud-config') throw new Error(JSON.stringify(data));

@@ -1,4 +1,5 @@
-// The program as tests run it: in this process, on a machine that is a folder, with a clock of its own.
+// Runs coreos-cloudinit in the test process, on a fake machine with a temporary root directory and
+// a manual clock.
 import { join } from 'node:path';
 import { ManualClock } from '@corral/kit/testing';
 import type { Finished, Run } from '@corral/units';
@@ -12,7 +13,7 @@ export type Result = {
   readonly stderr: string;
 };
 
-/** Time passes as soon as somebody waits for it. */
+/** A clock whose `sleep` advances the time immediately. */
 export class QuickClock extends ManualClock {
   readonly slept: number[] = [];
 
@@ -22,7 +23,10 @@ export class QuickClock extends ManualClock {
   }
 }
 
-/** Programs are noted and succeed, unless `fakeResult` has another end for them. */
+/**
+ * Returns a machine that records commands instead of running them. Each succeeds unless
+ * `fakeResult` returns a result for it.
+ */
 export function machineAt(
   root: string,
   answer: (line: string) => Finished | undefined = () => undefined,
@@ -53,7 +57,10 @@ export async function runProgram(
   return { code, stdout, stderr };
 }
 
-/** Applies below a folder what a machine with these files says; `@` in the flag is the machine's folder. */
+/**
+ * Runs the program with -root on a fake machine that contains `files`. In `flag` and in stderr, `@`
+ * stands for the machine's root directory.
+ */
 export async function applyOn(
   files: Readonly<Record<string, string>>,
   flag: string,

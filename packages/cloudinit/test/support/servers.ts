@@ -1,21 +1,21 @@
-// A metadata service on the loopback address, made of paths and answers.
+// A fake metadata service on the loopback address, with a canned response for each path.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-/** A body, or a status without one. */
+/** A response body, or a status code with no body. */
 export type Answer = string | Buffer | number;
 
 export type LocalService = {
-  /** With a slash at its end. */
+  /** The base URL, with a trailing slash. */
   readonly root: string;
-  /** Paths that were asked for, in their order. */
+  /** The requested paths, in order. */
   readonly asked: readonly string[];
   [Symbol.asyncDispose](): Promise<void>;
 };
 
-/** Paths that it does not have are answered with 404. */
+/** Responds with 404 to unknown paths. */
 export async function localService(
   answers:
     | Readonly<Record<string, Answer>>

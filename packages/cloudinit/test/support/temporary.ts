@@ -1,4 +1,4 @@
-// Folders of a test, and what is in them.
+// Test helpers for temporary directories and their files.
 import {
   lstatSync,
   mkdirSync,
@@ -12,13 +12,13 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-/** A new empty folder; gone when the scope ends. */
+/** Creates an empty directory that is removed on disposal. */
 export function temporaryFolder(): { readonly path: string } & Disposable {
   const path = mkdtempSync(join(tmpdir(), 'corral-cloudinit-'));
   return { path, [Symbol.dispose]: () => rmSync(path, { recursive: true, force: true }) };
 }
 
-/** Writes a file below `dir`, with the folders on its way; gives its place. */
+/** Writes a file under `dir`, creating its parent directories, and returns its full path. */
 export function put(folder: string, path: string, text: string | Buffer): string {
   const place = join(folder, path);
   mkdirSync(dirname(place), { recursive: true });
@@ -30,7 +30,10 @@ export function textOf(folder: string, path: string): string {
   return readFileSync(join(folder, path), 'utf8');
 }
 
-/** Every file below `dir` as "PATH MODE" and its text, links as "PATH -> TARGET", sorted. */
+/**
+ * Lists everything under `dir` in sorted order: each file as "PATH MODE" followed by its content,
+ * and each symlink as "PATH -> TARGET".
+ */
 export function treeText(folder: string, below = ''): string {
   const out: string[] = [];
   for (const name of readdirSync(join(folder, below)).sort()) {

@@ -1,8 +1,8 @@
-// The page's one request: what the server finds in a text.
+// The page's only request, which sends the text to the server for checking.
 import type { CheckAnswer } from '../answer.js';
 import { textBytesMax, tooLong } from '../limits.js';
 
-/** Rejects with a sentence for the user, or with the signal's reason. */
+/** Rejects with a message for the user, or with the signal's reason if it is aborted. */
 export async function askServer(text: string, signal: AbortSignal): Promise<CheckAnswer> {
   if (new Blob([text]).size > textBytesMax) throw new Error(tooLong);
   let response: Response;

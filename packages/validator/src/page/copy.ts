@@ -1,9 +1,9 @@
-// Text for the clipboard.
+// Copies text to the clipboard.
 
 type Copier = { execCommand(command: 'copy'): boolean };
 const copier: Copier = document;
 
-/** False where the browser refuses. */
+/** Resolves to false if the browser denies the copy. */
 export async function copyText(text: string): Promise<boolean> {
   if (window.isSecureContext) {
     return navigator.clipboard.writeText(text).then(
@@ -11,7 +11,7 @@ export async function copyText(text: string): Promise<boolean> {
       () => false,
     );
   }
-  // A page from another machine without TLS has no clipboard but the one of a selection.
+  // The Clipboard API is unavailable on a remote page without TLS, so copy a selection instead.
   const area = document.createElement('textarea');
   const focused = document.activeElement;
   area.value = text;

@@ -1,15 +1,15 @@
-// The text as it is seen: an element for each line, with its marks. Lines that did not change stay as they are,
-// so that typing in a long text costs one line.
+// Renders the highlighted text, with one element per line. Unchanged lines are not redrawn, so
+// typing in a long text only redraws one line.
 import { piecesOf } from './pieces.js';
 import type { Mark } from './pieces.js';
 
-/** Later ones are worse. */
+/** In ascending order of severity. */
 const severities = ['info', 'warning', 'error'] as const;
 
 export class DrawnText {
   readonly #element: HTMLElement;
   #lines: readonly string[] = [];
-  /** By index of the line; only lines that have some. */
+  /** The marks by line index. Lines without marks have no entry. */
   #marks: ReadonlyMap<number, readonly Mark[]> = new Map();
 
   constructor(element: HTMLElement) {
@@ -17,7 +17,7 @@ export class DrawnText {
     this.setText('');
   }
 
-  /** Marks stay with their lines, but for those that changed. */
+  /** Marks move with their lines. The marks on changed lines are dropped. */
   setText(text: string): void {
     const [before, lines] = [this.#lines, text.split('\n')];
     const most = Math.min(before.length, lines.length);
@@ -49,7 +49,7 @@ export class DrawnText {
     this.#marks = marks;
   }
 
-  /** Brings the line into view. */
+  /** Scrolls the line into view. */
   reveal(index: number): void {
     this.#element.children[index]?.scrollIntoView({ block: 'center', inline: 'start' });
   }

@@ -1,6 +1,7 @@
-// A small editor: a text area of the browser, with the text drawn below it. The browser brings what editors
-// owe their users: undo, input methods, screen readers, phones, and a Tab that moves on. A library for editors
-// would bring the same anew, with some hundred kilobytes and a place for the page's own styles to break.
+// A small editor: a native textarea on top of a highlighted copy of its text. The browser provides
+// undo, input methods, screen reader and mobile support, and a Tab key that moves the focus. An
+// editor library would reimplement all that, add a few hundred kilobytes, and risk conflicts with
+// the page's styles.
 import type { AnswerFinding } from '../answer.js';
 import { DrawnText } from './drawn-text.js';
 import { markOf } from './pieces.js';
@@ -13,10 +14,13 @@ export type Place = {
   readonly endColumn?: number;
 };
 
-/** Deprecated, and the only way to change a text so that the browser can undo it. */
+/** `execCommand` is deprecated, but it is the only way to edit the text that the browser can undo. */
 type Typist = { execCommand(command: 'insertText' | 'delete', ui: false, text?: string): boolean };
 const typist: Typist = document;
-/** Chromium types line by line, and each line takes longer than the one before: a thousand take seconds. */
+/**
+ * Chromium inserts text line by line, and each line takes longer than the previous one. A thousand
+ * lines take seconds.
+ */
 const typedLinesMax = 100;
 
 type Swap = { readonly before: string; readonly after: string };
@@ -24,7 +28,7 @@ type Swap = { readonly before: string; readonly after: string };
 export class Editor {
   readonly #area: HTMLTextAreaElement;
   readonly #drawn: DrawnText;
-  /** Changes that the browser cannot undo. */
+  /** Large edits bypass `execCommand`, so the browser cannot undo them. They are undone from this stack. */
   readonly #swaps: Swap[] = [];
 
   constructor(area: HTMLTextAreaElement, drawn: HTMLElement, onChange: () => void) {
@@ -59,7 +63,7 @@ export class Editor {
     return this.#area.value;
   }
 
-  /** One step for undo. */
+  /** Replaces the whole text as a single undo step. */
   replace(text: string): void {
     this.#area.focus();
     this.#area.select();
@@ -77,7 +81,7 @@ export class Editor {
     this.#drawn.setMarks(marks);
   }
 
-  /** Leads to a place and selects what is there; without columns that is the line. */
+  /** Scrolls to a location and selects it. Without columns, it selects the whole line. */
   goTo({ line, column = 1, endColumn }: Place): void {
     const index = Math.max(0, line - 1);
     const lines = this.text.split('\n');
@@ -104,7 +108,7 @@ export class Editor {
     this.#area.dispatchEvent(new Event('input'));
   }
 
-  /** The lines that the selection touches, which stay selected. */
+  /** Transforms every line that the selection touches, and keeps these lines selected. */
   #changeLines(change: (lines: readonly string[]) => readonly string[]): void {
     const { value, selectionStart, selectionEnd } = this.#area;
     const begin = lineBegin(value, selectionStart);

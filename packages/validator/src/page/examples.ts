@@ -1,4 +1,4 @@
-// Cloud-configs to begin with.
+// Example cloud-configs that the empty page offers.
 
 export type Example = { readonly title: string; readonly name: string; readonly text: string };
 

@@ -1,7 +1,7 @@
-// Files that are dropped on the page or chosen.
+// Reads files that the user drops on the page or picks in the file dialog.
 import { textBytesMax, tooLong } from '../limits.js';
 
-/** Rejects with a sentence for the user. */
+/** Rejects with a message for the user. */
 export async function readTextFile(file: File): Promise<string> {
   if (file.size > textBytesMax) throw new Error(`${file.name}: ${tooLong}`);
   let bytes: ArrayBuffer;
@@ -23,13 +23,13 @@ export async function readTextFile(file: File): Promise<string> {
   }
 }
 
-/** By the mark that Windows puts in front of UTF-16. */
+/** Detects UTF-16 by the byte order mark that Windows writes. */
 function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if (first === 0xff && second === 0xfe) return 'utf-16le';
   return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
 }
 
-/** Text that is dragged stays the business of the text area. */
+/** Handles only dropped files. Dragged text is left to the textarea. */
 export function takeDroppedFiles(onFile: (file: File) => void): void {
   const { body } = document;
   const hasFiles = (event: DragEvent): boolean =>

@@ -1,8 +1,9 @@
-// The findings and the plan beside the text. All that comes from the text is put there as text.
+// Renders the lists of findings and plan steps next to the editor. User input is only ever inserted
+// as text, never as HTML.
 import type { AnswerFinding, PlannedStep } from '../answer.js';
 import { placeOf } from './report.js';
 
-/** `onSelect` leads to the place. */
+/** `onSelect` jumps to the finding's location. */
 export function findingItem(finding: AnswerFinding, onChoose: () => void): HTMLElement {
   const { severity, message, hint } = finding;
   const item = document.createElement('li');
@@ -10,7 +11,7 @@ export function findingItem(finding: AnswerFinding, onChoose: () => void): HTMLE
   const place = textElement('span', 'place', `${severity}, ${placeOf(finding)}`);
   item.append(choice(onChoose, place, textElement('span', 'message', message)));
   if (hint !== undefined) {
-    // Advice, and below it lines to paste.
+    // The first line is the advice, and any further lines are text to paste.
     const [advice = '', ...lines] = hint.split('\n');
     const element = textElement('p', 'hint', advice);
     item.append(element);
@@ -34,7 +35,7 @@ export function stepItem(step: PlannedStep, onChoose: () => void): HTMLElement {
 function choice(onChoose: () => void, first: HTMLElement, second: HTMLElement): HTMLElement {
   const button = document.createElement('button');
   button.type = 'button';
-  // The blank keeps their words apart where the button is read out.
+  // The space keeps the two labels apart for screen readers.
   button.append(first, ' ', second);
   button.addEventListener('click', onChoose);
   return button;

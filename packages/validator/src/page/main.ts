@@ -1,4 +1,5 @@
-// The page: a text, what the server finds in it, and what a node would do with it.
+// The entry point of the page, which shows the editor, the server's findings, and what a node would
+// do with the config.
 import type { AnswerFinding, CheckAnswer } from '../answer.js';
 import { askServer } from './ask.js';
 import { copyText } from './copy.js';
@@ -8,7 +9,7 @@ import { readTextFile, takeDroppedFiles } from './files.js';
 import { findingItem, stepItem } from './lists.js';
 import { countsOf, listedOf, markedOf, reportOf, worstOf } from './report.js';
 
-/** Long enough that a word is written before it is judged. */
+/** Long enough for the user to finish a word before it is checked. */
 const quietMs = 200;
 const noName = 'cloud-config';
 
@@ -19,7 +20,7 @@ let asking = new AbortController();
 let findings: readonly AnswerFinding[] = [];
 let name = noName;
 const editor = new Editor(byId('text', HTMLTextAreaElement), byId('drawn', HTMLElement), () => {
-  // Places of an answer that is under way may be others by now.
+  // The positions in a pending response would be stale after this edit.
   asking.abort();
   clearTimeout(soon);
   soon = setTimeout(() => void check(), quietMs);
@@ -39,7 +40,7 @@ byId('examples', HTMLElement).append(
 byId('open', HTMLButtonElement).addEventListener('click', () => fileInput.click());
 fileInput.addEventListener('change', () => {
   const file = fileInput.files?.[0];
-  // The same file can be chosen again, changed.
+  // Reset the input, so that the user can pick the same file again after changing it.
   fileInput.value = '';
   if (file !== undefined) void takeFile(file);
 });
@@ -49,14 +50,14 @@ byId('copy', HTMLButtonElement).addEventListener('click', () => {
     byId('copied', HTMLElement).textContent = done ? 'Copied' : 'The browser blocked copying';
   });
 });
-// A browser that goes back to the page may bring the text along.
+// The browser may restore the text when the user navigates back to the page.
 void check();
 
 async function takeFile(file: File): Promise<void> {
   try {
     take(file.name, await readTextFile(file));
   } catch (error) {
-    // An answer that is under way would take the complaint's place.
+    // Finish the pending check first, because its response would overwrite the error message.
     clearTimeout(soon);
     await check();
     complain(error);
@@ -89,14 +90,14 @@ async function check(): Promise<void> {
   }
 }
 
-/** The findings belong to an earlier text. */
+/** Clears the findings, which belong to an earlier version of the text. */
 function forget(): void {
   findings = [];
   editor.mark(findings);
   for (const id of ['start', 'found', 'planned']) byId(id, HTMLElement).hidden = true;
 }
 
-/** Undefined for a page without a text. */
+/** `response` is undefined if the editor is empty. */
 function show(answer: CheckAnswer | undefined): void {
   findings = answer?.files.flatMap((file) => file.findings) ?? [];
   const plan = answer?.plan ?? [];
@@ -127,7 +128,7 @@ function complain(error: unknown): void {
   say(error instanceof Error ? error.message : String(error), 'error');
 }
 
-/** A screen reader tells what changes here. */
+/** The verdict is a live region, so screen readers announce each change. */
 function say(text: string, severity: string): void {
   verdict.dataset['severity'] = severity;
   if (verdict.textContent !== text) verdict.textContent = text;

@@ -1,13 +1,13 @@
-// A line of a cloud-config in pieces that are drawn alike: what YAML makes of it at a glance, and the marks of
-// findings. Pure. It guesses, and says nothing about what is right.
+// Splits a line of a cloud-config into segments with the same style, from YAML syntax highlighting
+// and the marks of findings. The highlighting is heuristic, and says nothing about validity.
 import type { AnswerFinding, Severity } from '../answer.js';
 
-/** A stretch of a line, in UTF-16 units from 0. */
+/** A styled range of a line, in 0-based UTF-16 code units. `name` is its CSS class. */
 export type Stretch = { readonly from: number; readonly to: number; readonly name: string };
 export type Mark = Stretch & { readonly name: Severity };
 export type Piece = { readonly text: string; readonly names: readonly string[] };
 
-/** Its front is a group of its own: to look behind from each letter takes long in a long line. */
+/** The prefix is a capture group, because a lookbehind at every character is slow on long lines. */
 const keyPattern = /^(\s*(?:- +)*)([\w.-]+:)(?=\s|$)/;
 const looks: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['section', /^\s*\[[\w -]+\]\s*$/g],

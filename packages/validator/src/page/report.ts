@@ -1,16 +1,16 @@
-// Findings in words: the verdict, and a report for a mail or a ticket. Pure.
+// Selects and formats findings: the summary line, and a plain-text report for an email or a ticket.
 import type { AnswerFinding, Severity } from '../answer.js';
 
 const severities = ['error', 'warning', 'info'] as const;
 const plurals = { error: 'errors', warning: 'warnings', info: 'notes' } as const;
 const singulars = { error: 'error', warning: 'warning', info: 'note' } as const;
 
-/** A text with more is no slip of a finger, and a longer list helps nobody. */
+/** More findings than this are not mere typos, and a longer list would not help. */
 const listedMax = 200;
-/** So many places of one mistake are read one by one. */
+/** At most this many identical findings are listed. */
 const equalMax = 20;
 
-/** Those to list. Many that say the same hide none that says something else. */
+/** Selects the findings to list. Identical findings are capped, so that they cannot crowd out different ones. */
 export function listedOf(findings: readonly AnswerFinding[]): readonly AnswerFinding[] {
   const counts = new Map<string, number>();
   const listed = findings.filter(({ message, hint = '' }) => {
@@ -22,7 +22,7 @@ export function listedOf(findings: readonly AnswerFinding[]): readonly AnswerFin
   return listed.slice(0, listedMax);
 }
 
-/** Those to mark in the text: the first ones, alike or not, and all that are listed. */
+/** Selects the findings to mark in the editor: the first `listedMax`, even if identical, and all listed ones. */
 export function markedOf(findings: readonly AnswerFinding[]): readonly AnswerFinding[] {
   return [...new Set([...findings.slice(0, listedMax), ...listedOf(findings)])];
 }
@@ -31,7 +31,7 @@ export function worstOf(findings: readonly AnswerFinding[]): Severity | 'none' {
   return severities.find((one) => findings.some(({ severity }) => severity === one)) ?? 'none';
 }
 
-/** `2 errors, 1 warning`. */
+/** Returns a summary such as `2 errors, 1 warning`. */
 export function countsOf(findings: readonly AnswerFinding[]): string {
   const counts = severities.flatMap((severity) => {
     const count = findings.filter((one) => one.severity === severity).length;

@@ -1,10 +1,10 @@
-// The indent of a new line, and blocks of lines that move to the side. Pure.
+// Auto-indentation for new lines, and indenting or outdenting of blocks of lines.
 
 const step = '  ';
 
-/** The blanks that a new line behind this one begins with. */
+/** Returns the indentation for a new line inserted after `line`. */
 export function indentAfter(line: string): string {
-  // Behind the dash of an item with keys stands the place of its other keys.
+  // If a list item starts with a key, its other keys align with that key, after the hyphen.
   const [front = ''] = /^ *(?:- +(?=[\w.-]+:(?:\s|$)))*/.exec(line) ?? [];
   const opens = /:(?: *[|>][-+]?)?$/.test(line);
   return ' '.repeat(front.length) + (opens ? step : '');

@@ -1,8 +1,11 @@
-// How a line is cut into pieces that are drawn alike.
+// Tests how a line is split into highlighted segments.
 import { expect, it } from 'vitest';
 import { markOf, piecesOf } from '../../src/page/pieces.js';
 
-/** `key(hostname:) n1`, with the names of a piece before it. */
+/**
+ * Renders each styled segment as its class names followed by its text in parentheses, such as
+ * `key(hostname:) n1`.
+ */
 function drawn(line: string, ...marks: Parameters<typeof piecesOf>[1]): string {
   return piecesOf(line, marks)
     .map(({ text, names }) => (names.length === 0 ? text : `${names.join('+')}(${text})`))

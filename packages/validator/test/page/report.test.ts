@@ -1,4 +1,4 @@
-// Findings in words.
+// Tests how findings are selected and formatted.
 import { expect, it } from 'vitest';
 import { countsOf, listedOf, markedOf, reportOf } from '../../src/page/report.js';
 

@@ -1,4 +1,4 @@
-// Indents that the editor gives.
+// Tests the editor's indentation helpers.
 import { expect, it } from 'vitest';
 import { indentAfter, indented, outdented } from '../../src/page/typing.js';
 

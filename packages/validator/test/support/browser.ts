@@ -1,4 +1,4 @@
-// One browser for all tests of a file.
+// Launches the browser that all tests in a file share.
 import { browserOptions, hasBrowserFor } from '@corral/kit/testing';
 import { chromium } from 'playwright-core';
 import type { Browser } from 'playwright-core';
