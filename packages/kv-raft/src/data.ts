@@ -1,4 +1,4 @@
-// Backups for new clusters, and data that people bring; loaded where one is made.
+// Entry point for backups, and for importing and exporting etcd data. Callers load it on demand.
 export { backUpNewest } from './backup/backup.js';
 export { writeEtcdFolder, writeForEtcd } from './etcd-data/for-etcd.js';
 export type { EtcdFiles } from './etcd-data/for-etcd.js';

@@ -1,4 +1,4 @@
-// A one-member store inside another program: the same server on a loopback port of its own.
+// Embeds a single-member store in another program. It is the regular server, on its own loopback port.
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { readConfig } from './config/config.js';
 import { ServerError } from './member-listeners.js';
@@ -9,14 +9,14 @@ export type EmbeddedStore = {
   close(): Promise<void>;
 };
 
-/** Starts it below `dataDir` and resolves when it serves. Rejects with a coded error. */
+/** Starts a store with its data in `dataDir`, and resolves once it is serving. Rejects with a `CodedError`. */
 export async function startEmbeddedStore(options: {
   readonly dataDir: string;
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;
   readonly pid: number;
-  /** Default: it serves the v2 API alone. */
+  /** By default, only the v2 API is served. */
   readonly enableV3?: boolean;
   readonly onFatal: (error: unknown) => void;
 }): Promise<EmbeddedStore> {
@@ -29,7 +29,7 @@ export async function startEmbeddedStore(options: {
     ['--listen-peer-urls', 'http://127.0.0.1:0'],
     ['--initial-advertise-peer-urls', peerUrl],
     ['--initial-cluster', `embedded=${peerUrl}`],
-    // Its own clients are to have answers before it ends.
+    // With quick failover, in-flight requests get their responses before the store stops.
     ['--failover', 'quick'],
     options.enableV3 === true ? ['--enable-v3'] : [],
   ].flat();

@@ -1,4 +1,4 @@
-// The etcd process: a server with the flags of etcd 3.6.
+// The `etcd` program: a server with the flags of etcd 3.6.
 import { decodeText, errorMessage, readLimited } from '@corral/kit';
 import { configFileOf } from '@corral/server-kit';
 import type { ConfigFile } from '@corral/server-kit';

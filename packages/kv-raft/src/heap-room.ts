@@ -1,23 +1,27 @@
-// How far the heap of a member grows before V8 looks through all of it for garbage. By itself V8 lets a store of some
-// hundred MiB double first, and never gives that back. But a fixed share is too little for a small store under load:
-// one collection follows the other, and its threads take the cores from those that answer clients.
+// Controls how far a member's heap grows between full garbage collections. By default, V8 lets a
+// store of a few hundred MiB double first, and never releases that memory. But a fixed percentage
+// is too small for a small store under load: collections run back to back, and their threads
+// compete for cores with those that serve clients.
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import type { Clock } from '@corral/kit';
 
 const roomBytes = 96 * 1024 * 1024;
 const percentMin = 30;
-/** As far as V8 goes by itself. */
+/** V8's own maximum. */
 const percentMax = 300;
 const lookEveryMs = 500;
 
-/** For the rest of this process. V8 takes a share only, so that has to follow the heap. */
+/**
+ * Applies for the rest of the process. V8 accepts only a percentage, so it is adjusted as the heap
+ * size changes.
+ */
 export function keepHeapRoom(clock: Clock): void {
   let inForce = 0;
   const set = (percent: number): void => {
     if (percent !== inForce) setFlagsFromString(`--heap-growing-percent=${percent}`);
     inForce = percent;
   };
-  // A member applies its log first, and no timer runs while the heap grows by that.
+  // Start with the minimum, because no timer runs while the member replays its log and the heap grows.
   set(percentMin);
   const look = (): void => set(growthPercent(getHeapStatistics().used_heap_size));
   clock.every(lookEveryMs, look, { background: true });

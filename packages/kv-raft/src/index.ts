@@ -1,4 +1,4 @@
-// The names that other packages may use.
+// The package's public API.
 export { startEmbeddedStore } from './embedded.js';
 export type { EmbeddedStore } from './embedded.js';
 export { startMember } from './server.js';

@@ -1,5 +1,5 @@
-// The bin `etcd` starts this: the bundle where there is a new one, else the compiled files themselves, as
-// launch-main.ts does for `etcd2`.
+// The entry point of the `etcd` bin. Runs the bundle if it is up to date, and otherwise the
+// compiled files, as launch-main.ts does for `etcd2`.
 import { runBundle } from '@corral/kit/bundled';
 import { requireNode } from '@corral/kit/needed-node';
 

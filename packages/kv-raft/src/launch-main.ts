@@ -1,5 +1,6 @@
-// The bin starts this: the bundle where there is a new one, else the compiled files themselves. Both are
-// the same program; the bundle needs 0.6 of the time until it serves (node bench/startup.js).
+// The entry point of the `etcd2` bin. Runs the bundle if it is up to date, and otherwise the
+// compiled files. Both are the same program, but the bundle starts serving in 60% of the time (node
+// bench/startup.js).
 import { runBundle } from '@corral/kit/bundled';
 import { requireNode } from '@corral/kit/needed-node';
 

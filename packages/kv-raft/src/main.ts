@@ -1,4 +1,4 @@
-// The etcd2 process: a server with the flags of etcd 2.3, `etcd2 backup` and `etcd2 restore`.
+// The `etcd2` program: a server with the flags of etcd 2.3, plus `etcd2 backup` and `etcd2 restore`.
 import { etcd2 } from './config/flags.js';
 import { runServer } from './server-main.js';
 

@@ -1,5 +1,5 @@
-// How a member begins to serve and how it ends in order, on whatever clock, disk and network it runs:
-// server.ts gives it sockets, the simulation gives it none.
+// A member's lifecycle: startup and graceful shutdown, independent of the clock, disk and network.
+// server.ts runs it with sockets, and the simulation without.
 import { setAwakeTimer } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { Failover } from './config/failover.js';
@@ -11,21 +11,25 @@ import type { App, AppOptions } from './api/v2/app.js';
 import type { V3Service } from './api/v2/v3-service.js';
 import type { Backend } from './member/backend.js';
 
-/** With the quick failover; an etcd gives what is in flight the time that a request may take. */
+/**
+ * The shutdown grace period with quick failover. etcd instead gives in-flight requests the full
+ * request timeout.
+ */
 const quickGraceMs = 5_000;
 const handOverMs = 1_000;
 /**
- * Newcomers are told to go elsewhere until nobody has come for so long, but for `drainTailMsMax` at the most. A
- * request that is on its way while its connection ends is lost without an answer.
+ * While stopping, keep rejecting new requests until none has arrived for this long, up to
+ * `drainTailMsMax`. Otherwise a request that is in transit when its connection closes would get no
+ * response.
  */
 const drainTailMs = 100;
 const drainTailMsMax = 1_000;
-/** About as long as an etcd takes to end. Until then clients of its v2 API hear that it has stopped. */
+/** About how long etcd takes to exit. During this time, v2 clients get a "server stopped" error. */
 const endMs = 100;
-/** The pause between looks at whether others have done their part. */
+/** The interval for polling for readiness and for pending requests. */
 const lookMs = 5;
 
-/** How long what is in flight may take when a member is told to stop. */
+/** Returns how long in-flight requests may take after a member is told to stop. */
 export function stopGraceMs(failover: Failover, electionTimeoutMs: number): number {
   return failover === 'quick' ? quickGraceMs : requestMsMax(electionTimeoutMs);
 }
@@ -34,9 +38,9 @@ export type MemberLifeOptions = {
   readonly server: EtcdServerOptions;
   readonly app: Omit<AppOptions, 'backend' | 'clock' | 'v3'>;
   readonly makeV3?: ((backend: Backend) => V3Service) | undefined;
-  /** Takes no new connections of clients, and ends each behind the request that it has. */
+  /** Stops accepting client connections, and closes each open one after its current request. */
   readonly refuseClients?: () => void;
-  /** Ends the ways by which clients come; by then all have their answers. */
+  /** Closes the client listeners. All requests have their responses by then. */
   readonly closeListeners?: () => Promise<void>;
 };
 
@@ -57,7 +61,7 @@ export class MemberLife {
 
   constructor(options: MemberLifeOptions) {
     const { server, app, refuseClients = nothing, closeListeners = nothingToEnd } = options;
-    // The options hold all that was recovered: nothing here may keep them.
+    // Do not capture `options` or `server` in a closure, because they hold all the recovered data.
     const { onFatal, onRemoved } = server;
     this.#storage = server.storage;
     this.#ways = { refuseClients, closeListeners };
@@ -78,7 +82,10 @@ export class MemberLife {
     this.app = createApp({ ...app, v3: this.v3?.routes, backend, clock: server.clock });
   }
 
-  /** Resolves when clients may be served: what was committed before the last stop is there. */
+  /**
+   * Resolves when clients may be served, which is once everything committed before the last stop
+   * has been applied.
+   */
   async start(): Promise<void> {
     this.server.start();
     while (!this.server.backend.caughtUp) {
@@ -89,8 +96,9 @@ export class MemberLife {
   }
 
   /**
-   * Resolves when it is what etcd calls ready: it has a leader, and itself all that the cluster had committed, its own
-   * name among it. Rejects when the member ends before.
+   * Resolves when the member is ready in etcd's sense: it has a leader, and has applied everything
+   * that the cluster had committed, including its own published name. Rejects if the member stops
+   * first.
    */
   async ready(): Promise<void> {
     const { server } = this;
@@ -98,7 +106,10 @@ export class MemberLife {
     this.#isReady = true;
   }
 
-  /** Whether `timeoutMs` go by with too few members for a leader, before it is ready. */
+  /**
+   * Resolves to true if, after `timeoutMs`, the member is not ready and too few members are
+   * connected to elect a leader. Resolves to false once it is ready.
+   */
   async staysAlone(patienceMs: number): Promise<boolean> {
     const deadline = this.#clock.now() + patienceMs;
     while (!this.#isReady) {
@@ -108,7 +119,7 @@ export class MemberLife {
     return false;
   }
 
-  /** Hands leadership over and ends. Requests in flight may take `graceMs`. */
+  /** Transfers leadership and shuts down. In-flight requests get up to `graceMs`. */
   async stop(graceMs: number): Promise<void> {
     this.#isEnding = true;
     if (this.server.backend.failover === 'etcd') await this.#stopAsEtcd(graceMs);
@@ -116,12 +127,12 @@ export class MemberLife {
   }
 
   /**
-   * With the v3 API, clients leave first, and hear nothing of the hand-over. Without it they are served until another
-   * member leads, and then hear of an error.
+   * With the v3 API, clients are drained first and never notice the leadership transfer. Without
+   * it, they are served until another member is the leader, and then get an error.
    */
   async #stopAsEtcd(graceMs: number): Promise<void> {
     const { app, v3, server } = this;
-    // The process of a removed member just ends.
+    // A removed member exits without draining its clients.
     if (v3 !== undefined && !this.#isRemoved) await this.#letGo(v3, graceMs);
     v3?.drain();
     await server.handOver(Math.min(handOverMs, graceMs));
@@ -134,8 +145,9 @@ export class MemberLife {
   }
 
   /**
-   * New clients have to go to another member; open requests go on, and the member does its part in the cluster. A
-   * watch of the v3 API has no end of its own, so it lasts as long as it may. (etcd, embed/etcd.go, stopServers)
+   * Refuses new clients and waits for open requests, while the member keeps participating in the
+   * cluster. A v3 watch never finishes by itself, so it uses up the whole grace period. (etcd,
+   * embed/etcd.go, stopServers)
    */
   async #letGo(v3: V3Service, graceMs: number): Promise<void> {
     const deadline = this.#clock.now() + graceMs;

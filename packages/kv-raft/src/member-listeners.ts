@@ -1,5 +1,5 @@
-// The addresses that a member listens on: bound before its data are touched, so that a taken port is found at once,
-// and served when it is ready.
+// A member's listeners. They are bound before the data is touched, so that a port conflict is
+// detected immediately, and served once the member is ready.
 import type { RequestListener } from 'node:http';
 import type { Server, Socket } from 'node:net';
 import {
@@ -21,41 +21,41 @@ import type { MemberLife } from './member-life.js';
 import { bindPeerListeners } from './peer/peer-listeners.js';
 
 export type ServerErrorCode =
-  /** An address cannot be listened on. */
+  /** An address could not be bound. */
   | 'E_LISTEN'
-  /** The process may open too few files. */
+  /** The file descriptor limit is too low. */
   | 'E_DESCRIPTORS'
-  /** member/ and proxy/ in one data directory. */
+  /** The data directory contains both member/ and proxy/. */
   | 'E_DATA_DIR_BOTH';
 
 export class ServerError extends CodedError<ServerErrorCode> {}
 
-/** On the addresses for figures alone. */
+/** The connection limit of the `--listen-metrics-urls` listeners. */
 const figuresConnectionsMax = 20;
 const figurePaths = /^\/(metrics|health|livez|readyz)(?=[/?]|$)/;
 
-/** Steps that undo a start which fails, the last first. */
+/** Steps that undo a failed start. They run in reverse order. */
 export type CleanUp = (() => Promise<void> | void)[];
 
 export type MemberListeners = {
   readonly clients: ClientListeners;
   readonly dialling: Dialling;
-  /** Empty until they are bound. */
+  /** Empty until `bindPeers` has resolved. */
   readonly peers: readonly Server[];
-  /** Peers are turned away until `openToPeers`. */
+  /** Peer connections are dropped until `openToPeers` is called. */
   bindPeers(): Promise<void>;
   openToPeers(): void;
-  /** Figures and health checks, on addresses of their own. */
+  /** Serves metrics and health checks on their dedicated addresses. */
   serveFigures(life: MemberLife): void;
-  /** On the addresses for clients, before these are served. */
+  /** Serves the member probe on the client addresses, before clients are served. */
   serveProbes(life: MemberLife): void;
   serveClients(life: MemberLife, clock: Clock): void;
-  /** Takes no new connections of clients, and ends each behind the request that it has. */
+  /** Stops accepting client connections, and closes each open one after its current request. */
   refuse(): void;
   close(): Promise<void>;
 };
 
-/** Binds all that clients dial. Rejects with ServerError. */
+/** Binds the client and metrics addresses. Rejects with `ServerError`. */
 export async function bindListeners(
   options: StartOptions,
   cleanUp: CleanUp,
@@ -67,7 +67,7 @@ export async function bindListeners(
   cleanUp.push(() => peerTls.close());
   const clients = await bindClients(config, clientTls, 'listen-client-urls');
   cleanUp.push(() => clients.close());
-  // With addresses for HTTP alone, the others speak gRPC alone, as in etcd.
+  // As in etcd, if there are dedicated HTTP addresses, the other client addresses serve only gRPC.
   const webClients =
     config.listenClientHttpUrls.length === 0
       ? undefined
@@ -81,7 +81,7 @@ export async function bindListeners(
     dialling: {
       dialMap,
       secureContext: () => peerTls.dialContext(),
-      // Others cannot know certificates that each member made for itself.
+      // Peers cannot verify the self-signed certificates that each member generates.
       takesAnyCertificate: config.autoTls.peer && config.peerTls.certFile === undefined,
     },
     get peers() {
@@ -127,15 +127,15 @@ export async function bindListeners(
   };
 }
 
-/** Nobody is at home yet: an immediate end makes the other side dial again soon. */
+/** Until the member is running, close peer connections immediately, so that the peer redials soon. */
 function turnAway(socket: Socket): void {
   socket.destroy();
 }
 
-/** HTTP is not spoken here. */
+/** The HTTP handler of gRPC-only addresses. */
 const hangUp: RequestListener = ({ socket }) => void socket.destroy();
 
-/** Lets requests for figures and health checks through to `handle`; others get 404. */
+/** Passes requests for metrics and health checks to `handle`, and responds to all others with 404. */
 function figuresOnly(handle: RequestListener): RequestListener {
   return (request, response) => {
     if (figurePaths.test(request.url ?? '')) handle(request, response);
@@ -172,7 +172,10 @@ async function bindClients(
   }
 }
 
-/** For programs that watch over members, and may come where clients may not. */
+/**
+ * Binds the addresses for monitoring tools, which may be reachable from networks that clients are
+ * not allowed on.
+ */
 async function bindFigures(
   { listenMetricsUrls }: ServerConfig,
   tls: TlsFiles,

@@ -1,5 +1,6 @@
-// A second entry: the parts of a member, for programs that run it on a clock, a network and a disk of
-// their own (@corral/sim). A running server is in index.ts. "@corral/kv-raft/host" is the former name of this entry.
+// A second entry point, which exports a member's components for programs that supply their own
+// clock, network and disk (@corral/sim). To run a complete server, use index.ts. This entry was
+// formerly named "@corral/kv-raft/host".
 
 // The member
 export { MemberLife } from './member-life.js';
@@ -23,7 +24,7 @@ export { BcryptHasher } from './auth/hasher.js';
 export { readV3Settings } from './config/v3-settings.js';
 export type { V3Machine } from './api/v3/machine/v3-machine.js';
 
-// Its data directory
+// The data directory
 export { createMember, openMember } from './disk/data-dir.js';
 export type { DataDirOptions, NewMember } from './disk/data-dir.js';
 export { contentOf } from './disk/disk-fs.js';
@@ -31,7 +32,7 @@ export type { DiskFile, DiskFs } from './disk/disk-fs.js';
 export { DiskError, StorageFailure } from './disk/errors.js';
 export type { RecoveredState, SaveBatch, SnapshotWriter, Storage } from './disk/storage.js';
 
-// What members say to each other
+// The peer protocol
 export {
   decodeHostMessage,
   decodeMessage,

@@ -1,5 +1,5 @@
-// The process of a server: command line and environment in, a member or a proxy out, signals to an orderly
-// end.
+// Runs a server process: reads the command line and the environment, starts a member or a proxy,
+// and shuts it down gracefully on a signal.
 import { resolve } from 'node:path';
 import { systemClock } from '@corral/kit';
 import { beginProcess, configOrExit } from '@corral/server-kit';
@@ -12,10 +12,10 @@ import { startMember } from './server.js';
 import type { StartOptions } from './bootstrap/start-options.js';
 import type { MemberFolders } from './disk/data-dir.js';
 
-/** A removed member goes on for a moment, so that the answer to the removal can leave. */
+/** A removed member keeps running briefly, so that it can send the response to its removal. */
 const removedGraceMs = 1_000;
 
-/** With a file the settings are its. */
+/** If `file` is given, the settings come from that configuration file. */
 export async function runServer(program: Program, file?: ConfigFile): Promise<void> {
   const config = configOrExit(readConfig(process.argv.slice(2), process.env, program, file));
   const { server, context } = beginProcess(config);
@@ -25,8 +25,9 @@ export async function runServer(program: Program, file?: ConfigFile): Promise<vo
     config,
     pid: process.pid,
     commandLine: process.argv.slice(1),
-    // Not before: V8 compiles anew what is loaded with other flags than it was compiled with.
     onRunning: (stop) => server.runs(() => stop({ graceMs })),
+    // Change V8's flags only after loading, or V8 would recompile code that was cached under other
+    // flags.
     onLoaded: () => keepHeapRoom(systemClock),
     onFatal: (error) => server.fail(error),
     onRemoved: (folders) =>
@@ -43,7 +44,7 @@ export async function runServer(program: Program, file?: ConfigFile): Promise<vo
   }
 }
 
-/** A member or a proxy; gives what ends it. */
+/** Returns a function that stops what was started. */
 async function start(options: StartOptions, graceMs: number): Promise<() => Promise<void>> {
   const started = await startMember(options);
   if (started.kind === 'member') return () => started.stop({ graceMs });
@@ -52,7 +53,10 @@ async function start(options: StartOptions, graceMs: number): Promise<() => Prom
   return () => proxy.close();
 }
 
-/** The member's data is in these folders, which are not always those of `config`. */
+/**
+ * `dataDir` and `walDir` are the directories that the member really uses, which can differ from
+ * those in `config`.
+ */
 function explainRemoval(
   { config, logger }: StartOptions,
   { dataDir, walDir }: MemberFolders,

@@ -1,4 +1,4 @@
-// Composition root: from a configuration to a member that serves. It owns the order of starting.
+// The composition root: turns a configuration into a serving member, and owns the startup order.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Logger } from '@corral/kit';
@@ -35,9 +35,9 @@ import { addressOf } from './peer/peer-listeners.js';
 import { PeerTransport } from './peer/peer-transport.js';
 
 /**
- * A message about the commit index alone, and its answer, cost each side a wake-up per write: as much
- * as the write itself. While much is written it travels with the next entries. Plain reads of
- * followers are older by as much, so it must not wait for long.
+ * A message that carries only the commit index, and its reply, cost each side one wakeup per write,
+ * which is as much as the write itself. This delay lets the index travel with the next entries
+ * under load. It must be short, because local reads on followers are staler by the same amount.
  */
 const commitDelayMs = 1;
 
@@ -50,12 +50,12 @@ export type RunningMember = {
   readonly stop: Stop;
 };
 
-/** The data directory says, or discovery does, that this process shall be a proxy. */
+/** The result of `startMember` if the data directory or discovery says that this process must run as a proxy. */
 export type BecomesProxy = { readonly kind: 'proxy'; readonly peerUrls: readonly string[] };
 
 /**
- * Starts a member, and resolves when it is ready; or says that the process is to run as a proxy. Rejects with a coded
- * error.
+ * Starts a member and resolves when it is ready, or reports that the process must run as a proxy.
+ * Rejects with a `CodedError`.
  */
 export async function startMember(given: StartOptions): Promise<RunningMember | BecomesProxy> {
   const loggerFor = given.loggerFor ?? (() => given.logger);
@@ -93,7 +93,10 @@ export async function startMember(given: StartOptions): Promise<RunningMember | 
   }
 }
 
-/** The folders to start with: the configured ones, unless a real etcd's data is or was there. */
+/**
+ * Returns the configuration with the directories to use. These are the configured ones, unless they
+ * hold or once held the data of a real etcd.
+ */
 async function ownFolders(options: StartOptions): Promise<ServerConfig> {
   const { config } = options;
   const wasTakenOver = (): boolean =>
@@ -166,7 +169,10 @@ async function start(
   };
 }
 
-/** Resolves when the member is ready; one that may start alone does not wait for ever. */
+/**
+ * Resolves when the member is ready. With `startsAlone`, it also resolves after an election timeout
+ * without a quorum.
+ */
 async function serve(
   life: MemberLife,
   listeners: MemberListeners,
@@ -180,7 +186,7 @@ async function serve(
     if (!servesAlone) listeners.serveClients(life, clock);
     logger.info('ready to serve client requests', { clientUrls });
   });
-  // A member that ends says so by other ways, too.
+  // Avoid an unhandled rejection. A member that stops also reports that in other ways.
   ready.catch(() => undefined);
   if (!startsAlone || !(await life.staysAlone(electionMs))) return ready;
   const what = servesAlone ? 'serving clients without a leader' : 'clients must wait for a quorum';
@@ -194,7 +200,7 @@ function folderOf(options: Options, metrics: MemberMetrics): DataDirOptions {
   return { ...settings, clock, logger: loggerFor('wal'), pid, metrics };
 }
 
-/** Settings of a first start, which this is not. */
+/** Logs the bootstrap settings that are ignored on a restart. */
 function warnIgnored({ config, logger }: StartOptions): void {
   DiscoveryState.warnIgnored(config, logger);
   if (config.initialData !== undefined) {
@@ -205,7 +211,7 @@ function warnIgnored({ config, logger }: StartOptions): void {
 type Parts = {
   readonly options: Options;
   readonly listeners: MemberListeners;
-  /** The members that a new one was told of. */
+  /** The members that a new member learned about during bootstrap. */
   readonly seeds: readonly BootstrapMember[];
   readonly recovered: RecoveredState;
   readonly storage: Storage;
@@ -225,11 +231,12 @@ async function makeLife(parts: Parts): Promise<MemberLife> {
     logger: loggerFor('etcdhttp'),
     defer,
   };
-  // Loaded where it is wanted: other members start without it.
+  // Loaded on demand, so that members without the v3 API start faster.
   const v3 = config.enableV3
     ? (await import('./api/v3/v3-api.js')).prepareV3(v3Options)
     : undefined;
-  // Nothing may wait from here until the member takes them: who dials meanwhile would reach nobody.
+  // Do not await anything between here and the creation of the transport. A peer that connected in
+  // between would get no response.
   listeners.openToPeers();
   const life: MemberLife = new MemberLife({
     server: serverOptions(parts, v3?.machine, () => life.server.backend),
@@ -258,9 +265,9 @@ function serverOptions(
 ): EtcdServerOptions {
   const { options, listeners, seeds, recovered, storage, metrics } = parts;
   const { config, clock, prng, logger, loggerFor } = options;
-  // The functions below live as long as the member: they may not hold on to all that was recovered.
+  // The closures below live as long as the member, so they must not capture `recovered`.
   const { identity } = recovered;
-  /** Published names; until then those that the members were found by. */
+  /** Returns a member's published name, or else its name from the bootstrap. */
   const nameOf = (id: string): string | undefined =>
     [...backend().members(), ...seeds].find((member) => member.id === id && member.name !== '')
       ?.name;
@@ -316,14 +323,14 @@ function serverOptions(
   };
 }
 
-/** Behind the input that is there. */
+/** Runs a function after the pending input. */
 function defer(run: () => void): void {
   setImmediate(run);
 }
 
 /**
- * With discovery, client URLs that nobody could dial (missing, or a wildcard) become each listen
- * port on the host by which the peers know this member; etcd would advertise localhost.
+ * With discovery, unusable client URLs (missing, or a wildcard) are replaced by the host of the
+ * peer URL combined with each listen port. etcd would advertise localhost instead.
  */
 function advertisedClientUrls(
   config: ServerConfig,

@@ -1,4 +1,5 @@
-// What becomes of the settings that a cluster gives to its stores, told before one starts. Pure.
+// Pure functions that predict, before a store starts, how it will treat the settings that a cluster
+// passes to it.
 import {
   nearestName,
   parseGoBoolean,
@@ -13,18 +14,20 @@ import { changedFeatures, featureNames } from './config/features.js';
 import { etcd, etcd2, etcd2WithV3 } from './config/flags.js';
 
 export type Judgement =
+  // The setting takes effect.
   | { readonly kind: 'counts' }
-  /** A value that its store refuses. */
+  /** The store rejects the value. `wanted` describes a valid one. */
   | { readonly kind: 'wrong'; readonly wanted: string }
-  /** Each member has its own. */
+  /** The setting is specific to each member, or is a legacy flag that the store handles itself. */
   | { readonly kind: 'own' }
+  // The setting has no effect, for the reason in `why`.
   | { readonly kind: 'idle'; readonly why: string }
   | { readonly kind: 'unknown'; readonly nearest: string | undefined };
 
-/** Whose store it is: a real etcd does not know what is Corral's own. */
+/** The store implementation. A real etcd does not know Corral's own settings. */
 export type StoreKind = 'corral' | 'etcd';
 
-/** By all of their names. Also those that have no effect here, with the reason. */
+/** All flags by their current and former names, including those that have no effect in Corral. */
 const flags = new Map(
   [...etcd2WithV3.flags, ...etcd.flags].flatMap((one) =>
     [one.name, one.formerly ?? one.name].map((name) => [name, one] as const),
@@ -43,7 +46,7 @@ const ofOldEtcd = new Set([
 const ofOneMember =
   /^(name|version|(data|wal)-dir|config-file|proxy|force-new-cluster|listen-.*|initial-(?!election).*|advertise-.*|discovery.*|.*-file|log-outputs?)$/;
 
-/** The name of a flag, for that or its variable: `max-txn-ops` for `ETCD_MAX_TXN_OPS`. */
+/** Returns the flag name for a flag or its environment variable: `max-txn-ops` for `ETCD_MAX_TXN_OPS`. */
 export function settingNamed(text: string): string {
   const name = /^ETCD_[A-Z0-9_]+$/.test(text)
     ? text.replace('ETCD_', '').toLowerCase().replaceAll('_', '-')
@@ -54,7 +57,7 @@ export function settingNamed(text: string): string {
 export { variableOf };
 
 export function judgeSetting(name: string, value: string, store: StoreKind): Judgement {
-  // Of older versions; the store itself tells what becomes of them.
+  // The store itself reports how it handles the flags of older etcd versions.
   if (ofOldEtcd.has(name)) return { kind: 'own' };
   const flag = flags.get(name);
   if (flag === undefined || name === 'version') {
@@ -81,13 +84,16 @@ export function needsV3(name: string): boolean {
   return flags.has(name) && name !== 'enable-v2' && !etcd2.flags.some((one) => one.name === name);
 }
 
-/** Why features have no effect here. */
+/** Returns why the changed feature gates have no effect in Corral, if any are changed. */
 function whyFeatures(text: string): string | undefined {
   const reasons = new Set(changedFeatures(text).map(({ idle = '' }) => idle));
   return reasons.size === 0 ? undefined : [...reasons].join('; ');
 }
 
-/** Why a store would not start with all of them, by variables; undefined where it would. */
+/**
+ * Returns why a store would refuse to start with this combination of environment variables, or
+ * undefined if it would start.
+ */
 export function contradictionIn(variables: ReadonlyMap<string, string>): string | undefined {
   const environment = Object.fromEntries(
     [...variables].filter(([variable, value]) => {
@@ -103,7 +109,7 @@ export function contradictionIn(variables: ReadonlyMap<string, string>): string 
     .replace(/\. See 'etcd --help'\.[^]*$/, '');
 }
 
-/** What a value has to be; undefined where it is that. */
+/** Returns a description of the expected format if `value` is invalid, and otherwise undefined. */
 function wantedFor({ kind, choices = [] }: Flag, value: string): string | undefined {
   switch (kind) {
     case 'number':

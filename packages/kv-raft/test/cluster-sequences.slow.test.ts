@@ -1,6 +1,6 @@
-// The members API on clusters of three: ours against the recorded answers, and three members of
-// etcd 3.4, where that is installed, against the same records. lax.txt is played without, strict.txt
-// with -strict-reconfig-check. UPDATE_GOLDENS=1 records.
+// Replays recorded members API sequences against a three-member Corral cluster and, if it is
+// installed, against etcd 3.4. strict.txt runs with -strict-reconfig-check, and lax.txt without.
+// Set UPDATE_GOLDENS=1 to record.
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ import { startOptions, temporaryDirectory } from './support/member.js';
 import { cleanEnvironment, endChild, etcdFound } from './support/programs.js';
 
 type Cluster = AsyncDisposable & { readonly urls: readonly string[] };
-/** Where nobody listens: a member is added there to see whether changes are taken. */
+/** An address that nothing listens on. A member is added there to probe whether the cluster accepts changes. */
 const trialUrl = 'http://127.0.0.1:9';
 
 type Start = (members: readonly ClusterMember[], strict: boolean) => Promise<() => Promise<void>>;
@@ -52,8 +52,8 @@ async function clusterOf(start: Start, strict: boolean): Promise<Cluster> {
   const directory = await temporaryDirectory();
   const members = await planCluster(directory.path, ['a', 'b', 'c']);
   const urls = members.map(({ url }) => url);
-  // The last one, which is removed later, comes when another leads: without its leader a cluster refuses
-  // changes for a while.
+  // The last member is removed later, so start it only after another one leads. A cluster that
+  // loses its leader rejects changes for a while.
   const stops = [await start(members.slice(0, -1), strict)];
   await poll(async () => ((await hasLeader(urls[0]!)) ? true : undefined), {
     what: 'a leader',
@@ -80,7 +80,7 @@ async function hasLeader(url: string): Promise<boolean> {
   return answer?.status === 200;
 }
 
-/** Every member knows these three and no other; a follower may learn of a change later. */
+/** Returns true if every member lists exactly a, b and c. A follower may learn of a change late. */
 async function listThree(urls: readonly string[]): Promise<true | undefined> {
   for (const url of urls) {
     const { body } = (await get(url, '/v2/members').catch(() => undefined)) ?? { body: '' };
@@ -90,13 +90,16 @@ async function listThree(urls: readonly string[]): Promise<true | undefined> {
   return true;
 }
 
-/** The ids of members that never tell a name: a trial whose answer was late, or whose removal failed. */
+/** Returns the IDs of leftover probe members, whose addition was acknowledged late or whose removal failed. */
 async function listNameless(url: string): Promise<readonly string[]> {
   const members = await membersOf(url);
   return members.flatMap(({ id, peerURLs }) => (peerURLs.includes(trialUrl) ? [id] : []));
 }
 
-/** All have told their names, and a change is taken: etcd 3.4 refuses them for five seconds. */
+/**
+ * Returns true once all members have published their names and a change is accepted. etcd 3.4
+ * rejects changes for the first five seconds.
+ */
 async function isReady(urls: readonly string[]): Promise<true | undefined> {
   const remove = async (id: string): Promise<boolean> => {
     const removed = await exchange(urls[0]!, { method: 'DELETE', path: `/v2/members/${id}` });
@@ -119,7 +122,7 @@ async function isReady(urls: readonly string[]): Promise<true | undefined> {
   return true;
 }
 
-/** Texts differ where a step is marked; what was done does not. */
+/** Keeps only the status line of marked steps, whose response text differs between etcd and Corral. */
 function statusesOfMarked(sequence: Sequence): Sequence {
   const answers = sequence.steps.map((step) =>
     step.answer.slice(0, isMarked(step) ? 1 : undefined),

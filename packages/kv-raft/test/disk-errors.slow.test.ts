@@ -1,5 +1,5 @@
-// What a person and a supervisor see of a broken disk: real processes, real exit codes, errors of
-// the system injected with strace into one of three members.
+// Tests what an operator and a supervisor see when a disk fails. Runs real processes, and uses
+// strace to inject system errors into one of three members.
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
@@ -8,7 +8,7 @@ import type { Machine } from './support/processes.js';
 
 const patienceMs = 120_000;
 
-/** Writes through `writers` until `member` has ended; gives the keys that were acknowledged. */
+/** Writes through `writers` until `member` exits, and returns the acknowledged keys. */
 async function writeUntilEnd(
   machines: Machines,
   writers: readonly string[],
@@ -47,7 +47,7 @@ function segmentOf(machines: Machines, name: string): string {
 describe.runIf(canInject)('a member of three whose disk fails', () => {
   const shared = Machines.forAll(['one', 'two', 'three']);
 
-  /** The shared cluster, whose first member has a disk with a fault now. */
+  /** Restarts the first member of the shared cluster with an injected disk fault. */
   async function withFault(
     fault: string,
   ): Promise<{ readonly machines: Machines; readonly broken: Machine }> {
@@ -102,12 +102,12 @@ describe.runIf(canInject)('a member of three whose disk fails', () => {
       };
 
       while (!says('disk is full: writes are refused')) await write();
-      // It misses these, and tries its disk again by itself.
+      // The full member misses these writes, and retries its disk by itself.
       for (let i = 0; i < 20; i += 1) await write();
       await vi.waitUntil(() => says('disk has space again'), { timeout: patienceMs });
 
       await machines.serves('one');
-      // strace counts the writes of each thread alone: another one may have refused ones to come.
+      // strace counts calls per thread, so another thread may still have failures to come.
       await vi.waitUntil(() => machines.put('one', 'after', 'it'), { timeout: patienceMs });
       expect(await missing(machines, 'one', [...acknowledged, 'after'])).toEqual([]);
     },
@@ -115,7 +115,7 @@ describe.runIf(canInject)('a member of three whose disk fails', () => {
   );
 });
 
-// Behind the others, whose members have the same addresses.
+// Must run after the tests above, whose members use the same addresses.
 describe.runIf(canInject)('a member of three whose disk is full from the beginning', () => {
   it(
     'refuses new writes with an error of its own, and still reads',
@@ -123,7 +123,8 @@ describe.runIf(canInject)('a member of three whose disk is full from the beginni
       const machines = Machines.forTest(['one', 'two', 'three']);
       const next = join(machines.dataDir('one'), 'member', 'wal', 'next.tmp');
       const fault = 'inject=pwrite64:error=ENOSPC';
-      // One of the others leads. A leader with a full disk hands over, and a write may get lost meanwhile, as in etcd.
+      // Let another member lead. A leader with a full disk transfers leadership, which can lose a
+      // write, as in etcd.
       machines.start('two');
       machines.start('three');
       await Promise.all(['two', 'three'].map((name) => machines.serves(name)));

@@ -1,6 +1,7 @@
-// Everything that reads bytes of others, with bytes that were good and then changed: it takes them or
-// says no with an error of its own, and it takes no time. Checksums are made good again, or nothing
-// would get behind them. PARSER_FUZZ and FUZZ_SEED make it longer, or the same again.
+// Fuzzes every parser of untrusted bytes with mutations of valid input. A parser must finish
+// quickly, and either accept the input or throw a coded error. Checksums are recomputed, or no
+// mutation would get past them. PARSER_FUZZ sets the number of rounds, and FUZZ_SEED reproduces a
+// run.
 import { crc32 } from 'node:zlib';
 import { randomPrng, seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
@@ -36,12 +37,12 @@ import { lastIn, recordsIn } from './support/segments.js';
 
 const rounds = Number(process.env['PARSER_FUZZ'] ?? 3_000);
 const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
-/** Longer than any of them takes, also beside other tests. */
+/** Longer than any parser should take, even while other tests are running. */
 const slowMs = 1_000;
 
 const edges = [0, 1, 0x7f, 0x80, 0xff];
 
-/** A few bytes changed, cut out, doubled or cut off. */
+/** Changes, deletes or duplicates a few bytes, or truncates the input. */
 function changed(bytes: Buffer, prng: Prng): Buffer {
   let result = Buffer.from(bytes);
   for (let i = 1 + prng.below(3); i > 0; i -= 1) {
@@ -66,7 +67,7 @@ function changed(bytes: Buffer, prng: Prng): Buffer {
 
 type Parser = (bytes: Buffer) => unknown;
 
-/** What went wrong: another error than one with a code, or too long a time. */
+/** Returns up to five failures: errors without a code, and slow runs. */
 async function faults(
   samples: readonly Buffer[],
   parse: Parser,
@@ -277,7 +278,7 @@ describe(`changed bytes (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`, () => {
   });
 });
 
-/** A disk to read from, of which one method answers otherwise. */
+/** Returns a disk that only lists directories, plus the methods in `overrides`. */
 function diskWith(disk: MemoryDisk, change: Partial<DiskFs>): DiskFs {
   return { list: (folder: string) => disk.list(folder), ...change } as unknown as DiskFs;
 }

@@ -1,5 +1,6 @@
-// Random requests to ours and to etcd 3.4 in step: the same answers, no 5xx that etcd does not give,
-// nobody hangs. FUZZ_REQUESTS and FUZZ_SEED make it longer, or the same again.
+// Sends the same random requests to Corral and etcd 3.4. The responses must match, Corral must
+// return no 5xx that etcd does not, and no request may hang. FUZZ_REQUESTS sets the number of
+// requests, and FUZZ_SEED reproduces a run.
 import { randomPrng, seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { Connection, disagreement } from './fuzz/both.js';
@@ -11,11 +12,14 @@ import { startSingleMember } from './support/member.js';
 import { etcdFound, startEtcd } from './support/programs.js';
 
 const requests = Number(process.env['FUZZ_REQUESTS'] ?? 2_000);
-/** Pairs of servers side by side, each with a seed of its own: most of the time goes by in waiting. */
+/**
+ * The number of server pairs that run concurrently, each with its own seed. This helps because most
+ * of the time is spent waiting.
+ */
 const lanes = Number(process.env['FUZZ_LANES'] ?? 1);
 const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
 const disagreementsShown = 20;
-/** Requests after which the store is emptied, so that listings stay short. */
+/** The store is emptied after this many requests, so that listings stay short. */
 const sweepEvery = 2_000;
 
 describe.runIf(etcdFound)('random requests', () => {

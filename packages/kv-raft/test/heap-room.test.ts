@@ -1,4 +1,4 @@
-// How far a heap may grow between two full collections.
+// Tests how far the heap may grow between two full garbage collections.
 import { expect, it } from 'vitest';
 import { growthPercent } from '../src/heap-room.js';
 

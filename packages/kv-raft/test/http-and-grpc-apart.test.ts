@@ -1,4 +1,5 @@
-// `--listen-client-http-urls`: these addresses speak HTTP alone, and `--listen-client-urls` gRPC alone.
+// With `--listen-client-http-urls`, those addresses serve only HTTP, and `--listen-client-urls`
+// only gRPC.
 import { freePorts } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { etcd } from '../src/config/flags.js';

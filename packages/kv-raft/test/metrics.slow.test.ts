@@ -1,5 +1,5 @@
-// The names of our /metrics against those that dashboards of etcd use, and against what an etcd on this machine
-// tells.
+// Compares the metric names at /metrics with those that etcd dashboards use, and with those of a
+// locally installed etcd.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -15,14 +15,17 @@ import { idleBackend } from './support/served-backend.js';
 import { startSingleMember } from './support/member.js';
 import { etcdFound, startEtcd } from './support/programs.js';
 
-/** Of things that this server does not have, and what the library of Prometheus adds. */
+/** Metrics of features that Corral does not have, and those added by the Prometheus client library. */
 const notOurs = /_grpc_proxy_|^go_|go_version|^promhttp_|^process_network_/;
 
 function namesIn(text: string): readonly string[] {
   return [...text.matchAll(/^# TYPE (\S+) /gm)].map(([, name = '']) => name).sort();
 }
 
-/** Those that we tell, and behind "- " those that an etcd of 3.4 to 3.6 tells and we do not (docs/store.md). */
+/**
+ * Reads a list of Corral's metric names. A "- " prefix marks a metric that etcd 3.4 to 3.6 has and
+ * Corral lacks (docs/store.md).
+ */
 function listedIn(file: string): readonly string[] {
   return readFileSync(join(import.meta.dirname, file), 'utf8')
     .trimEnd()

@@ -1,5 +1,5 @@
-// The page that follows a write names functions, each with its file. Links would lead nowhere in the package,
-// which has no sources.
+// Checks src/README.md, which traces one write through the code by naming each function and its
+// file. It has no links, because the published package contains no sources.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -7,18 +7,19 @@ import { expect, it } from 'vitest';
 const folder = join(import.meta.dirname, '../src');
 const page = readFileSync(join(folder, 'README.md'), 'utf8');
 
-/** Those of other packages begin with the name of theirs. */
+/** A file of another package starts with that package's name. */
 function pathOf(file: string): string {
   return join(folder, file.includes('/src/') ? '../..' : '.', file);
 }
 
-/** `name` is a function or a class of the file, or a method of one of them behind a dot. */
+/** Whether `source` declares `name`, which is a function, a class, or `owner.method` for a method of either. */
 function declares(source: string, name: string): boolean {
   const [outer = '', inner] = name.split('.');
   const declaration = new RegExp(`^(export )?(async )?(function|class) ${outer}\\b[^]*?^}$`, 'm');
   const body = declaration.exec(source)?.[0];
   if (body === undefined || inner === undefined) return body !== undefined;
-  // Methods of a class are indented once, and those of an object that a function gives twice. A call ends with `;`.
+  // Class methods are indented once, and the methods of an object that a function returns twice. A
+  // line that ends with `;` is a call.
   const indent = body.split('\n')[0]?.includes('class ') === true ? 2 : 4;
   const method = `^ {${indent}}(async |readonly )?${inner}([(<]|: .* =>).*(?<!;)$`;
   return new RegExp(method, 'm').test(body);

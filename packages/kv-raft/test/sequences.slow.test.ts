@@ -1,5 +1,5 @@
-// The v2 API as it answers, in short sequences on one server: ours against the recorded answers, and,
-// where etcd 3.4 is installed, etcd against the same records.
+// Replays short recorded v2 API sequences against a single Corral member and, if it is installed,
+// against etcd 3.4.
 import { readFileSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -20,7 +20,10 @@ const sequences = new Map(
 const sequencesOf = (file: string): readonly Sequence[] => sequences.get(file) ?? [];
 type Answers = Awaited<ReturnType<Player['play']>>;
 
-/** Seconds go by until its last answers, or it makes users, whose passwords take their time, too. */
+/**
+ * Whether a sequence is slow, because it waits for a key to expire or creates users, whose
+ * passwords take time to hash.
+ */
 function needsServer({ steps }: Sequence): boolean {
   return steps.some(
     ({ asked, answer }) =>
@@ -73,8 +76,8 @@ it('there are enough sequences to mean something, and each has a name of its own
 });
 
 /**
- * One server for the sequences of a block, one after the other. Those that need one of their own are played
- * meanwhile, since the index of the store tells of every write.
+ * Plays the sequences of a `describe` block in order on one shared server. Slow sequences run
+ * concurrently, each on a dedicated server, because every write affects the store index.
  */
 function playerOn(
   start: () => Promise<AsyncDisposable & { readonly url: string }>,
@@ -95,7 +98,7 @@ function playerOn(
     const players = await Promise.all(others.map((other) => Player.on(other, { writes: 0 })));
     for (const [i, sequence] of waiting.entries()) {
       const answers = players[i]!.play(sequence, options);
-      // Its own test tells of a failure.
+      // The sequence's own test reports any failure.
       answers.catch(() => undefined);
       meanwhile.set(sequence, answers);
     }

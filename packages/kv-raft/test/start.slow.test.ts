@@ -1,4 +1,4 @@
-// Starting and stopping a member inside this process: what is refused, what is remembered.
+// Tests starting and stopping a member in this process: which starts fail, and what survives a restart.
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { once } from 'node:events';
 import { request } from 'node:http';
@@ -41,7 +41,7 @@ describe('a start is refused when', () => {
     });
     holder.close();
 
-    // Nothing is left behind that would hinder the next start.
+    // The failed start leaves nothing behind that would block the next one.
     const member = await start(words);
     await member.stop({ graceMs: 0 });
   });
@@ -152,7 +152,7 @@ describe('a member with the quick failover that stops', () => {
     const inFlight = Array.from({ length: 50 }, (_unused, i) =>
       form(url, 'PUT', `/v2/keys/flight/${i}`, 'value=1'),
     );
-    // One whose body is not all there yet: the member stays until it is answered.
+    // A request with an incomplete body. The member keeps running until it has responded to it.
     const unfinished = request(`${url}/v2/keys/flight/unfinished`, {
       method: 'PUT',
       headers: { expect: '100-continue', 'content-length': '7' },
@@ -194,7 +194,7 @@ describe('a member with the quick failover that stops', () => {
 it('a member with etcd’s failover that stops refuses what is in flight, and ends connections', async () => {
   await using directory = await temporaryDirectory();
   const peer = 'http://127.0.0.1:2380';
-  // Without the other one, nothing is ever written.
+  // The other member never starts, so no write can commit.
   const cluster = `--initial-cluster=alone=${peer},other=http://127.0.0.1:1`;
   const words = [...singleMemberWords(directory.path), '--name=alone', cluster];
   const member = await start([...words, '--failover=etcd']);

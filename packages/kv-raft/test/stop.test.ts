@@ -1,4 +1,4 @@
-// What clients see of a member that is told to stop, as with etcd 3.5 and 3.6.
+// Tests what clients see when a member is told to stop, which matches etcd 3.5 and 3.6.
 import { once } from 'node:events';
 import { Agent, request } from 'node:http';
 import type { IncomingMessage } from 'node:http';
@@ -10,7 +10,7 @@ import { etcd } from '../src/config/flags.js';
 import { singleMemberWords, start, temporaryDirectory } from './support/member.js';
 import { V3Client } from './support/v3-client.js';
 
-/** More than a test may take. */
+/** Longer than the test timeout. */
 const longMs = 600_000;
 
 it('a member that stops serves an open watch, and sends all others elsewhere', async () => {
@@ -30,7 +30,7 @@ it('a member that stops serves an open watch, and sends all others elsewhere', a
   half.write(body.slice(0, 9));
   const [socket] = (await once(half, 'socket')) as [Socket];
   await once(socket, 'connect');
-  // The member has read what came before this.
+  // Once this call returns, the member has read the partial request.
   await other.call('put', { key: 'other', value: 'v' });
 
   const stopped = member.stop({ graceMs: longMs });
@@ -49,7 +49,7 @@ it('a member that stops serves an open watch, and sends all others elsewhere', a
   expect(progress).toMatchObject({ header: { revision: 3 }, events: [] });
 });
 
-/** One that has had an answer, and waits for the next request. */
+/** Returns an idle keep-alive connection that has completed one request. */
 async function keptConnection(url: string): Promise<Socket> {
   const agent = new Agent({ keepAlive: true });
   const asked = request(`${url}/version`, { agent }).end();
@@ -59,7 +59,7 @@ async function keptConnection(url: string): Promise<Socket> {
   return socket;
 }
 
-/** Undefined when somebody listens. */
+/** Returns the error code of a connection attempt, or undefined if it succeeds. */
 function dial(url: string): Promise<string | undefined> {
   const { hostname, port } = new URL(url);
   return new Promise((resolve) => {

@@ -1,5 +1,5 @@
-// The client listeners: bound before anything else, so that a taken port is found at once; requests
-// that come before the server is ready wait for it.
+// The client listeners. They are bound first at startup, so that a port in use is reported at once.
+// Requests that arrive before the server is ready are queued.
 import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import type { Server as TlsServer } from 'node:https';
@@ -14,28 +14,31 @@ import type { V3Service } from './v2/v3-service.js';
 type Answering = ServerResponse & { req: IncomingMessage };
 
 const headBytesMax = 1024 * 1024;
-/** Between two requests on one connection (etcd: five minutes to read the next). */
+/** Idle timeout between two requests on a connection. etcd also allows five minutes. */
 const keepAliveMs = 300_000;
-/** Silence before TCP asks whether the other side lives (etcd: 30 s). */
+/** Idle time before the first TCP keep-alive probe (30 s, as in etcd). */
 const tcpKeepAliveMs = 30_000;
-/** Requests of one connection behind one that has no answer yet: more than any client sends. */
+/** Limit on the pipelined requests that are queued on one connection. No real client reaches it. */
 const pipelinedMax = 1_000;
 const headersTimeoutMs = 30_000;
-/** Until a whole request is there (etcd: the same; answers may take as long as they like). */
+/** Time limit for receiving a complete request, as in etcd. Responses have no time limit. */
 const requestTimeoutMs = 300_000;
 const checkEveryMs = 5_000;
 
-/** A client that has said all still gets its answers, as from Go's servers. No option sets it. */
+/**
+ * Lets a client that has half-closed its connection still receive its responses, as Go's servers
+ * do. Node has no constructor option for this.
+ */
 const lastAnswers = { httpAllowHalfOpen: true };
 
 export type ConnectionLimits = {
-  /** Connections on all addresses together. */
+  /** Maximum number of connections, across all addresses. */
   readonly most: number;
-  /** 0 = no limit. */
+  /** Maximum number of connections from one client address; 0 means no limit. */
   readonly mostPerAddress: number;
-  /** Of request line and headers; 0 = etcd's. */
+  /** Maximum size of the request line and headers; 0 means etcd's limit. */
   readonly headBytes: number;
-  /** Take connections of HTTP/2, too; default no. */
+  /** Whether to accept HTTP/2 connections as well. Default: false. */
   readonly http2?: boolean;
 };
 
@@ -44,15 +47,15 @@ export class ClientListeners {
   readonly #limits: ConnectionLimits;
   readonly #connections: Connections;
   readonly #fastPath: FastPath;
-  /** Undefined: only HTTP/1.1 is spoken. */
+  /** Undefined if only HTTP/1.1 is served. */
   readonly #protocols: Protocols | undefined;
   #handler: RequestListener | undefined;
-  /** By URL: handlers that come before all others, and do not wait for `serve`. */
+  /** Handlers by URL that take precedence over the main handler and do not wait for `serve`. */
   readonly #early = new Map<string, RequestListener>();
   readonly #waiting = new Set<readonly [IncomingMessage, Answering]>();
-  /** The last answer of each connection. */
+  /** The most recent response of each connection. */
   readonly #last = new WeakMap<Socket, Answering>();
-  /** Requests of each connection that wait for the answer before theirs. */
+  /** For each connection, the number of pipelined requests that wait for an earlier response. */
   readonly #behind = new WeakMap<Socket, number>();
   #closed: Promise<unknown> | undefined;
 
@@ -69,7 +72,7 @@ export class ClientListeners {
     });
   }
 
-  /** Binds all addresses or none; the secure ones with `tls`. Rejects with the system's error. */
+  /** Binds all addresses or none, using `tls` for the https ones. Rejects with the system error. */
   static async bind(
     addresses: readonly ListenAddress[],
     limits: ConnectionLimits,
@@ -102,13 +105,13 @@ export class ClientListeners {
     return this.#handler !== undefined;
   }
 
-  /** From now on a GET of `url` is handled, also while other requests wait. */
+  /** Starts handling GET requests for `url`, even while other requests are still queued. */
   serveEarly(url: string, handler: RequestListener): void {
     this.#early.set(url, handler);
     this.#release();
   }
 
-  /** From now on requests are handled; those that waited come first. */
+  /** Starts handling requests, beginning with the queued ones. */
   serve(
     handler: RequestListener,
     fast?: { readonly answerer: Answerer; readonly clock: Clock },
@@ -120,7 +123,7 @@ export class ClientListeners {
     this.#release();
   }
 
-  /** Takes no new connections, and ends each behind the request that it has. */
+  /** Stops accepting connections, and closes each open one after its current request. */
   refuse(): void {
     this.#closed ??= Promise.all(
       this.#servers.map((server) => new Promise((resolve) => server.close(resolve))),
@@ -128,7 +131,7 @@ export class ClientListeners {
     this.#connections.endIdle();
   }
 
-  /** Ends all that is left, too. */
+  /** Stops accepting connections and destroys all remaining ones. */
   async close(): Promise<void> {
     this.refuse();
     for (const server of this.#servers) server.closeAllConnections();
@@ -136,7 +139,7 @@ export class ClientListeners {
     await this.#closed;
   }
 
-  /** Requests on one connection are executed one after the other (RFC 9112, 9.3.2). */
+  /** Executes the pipelined requests of a connection sequentially (RFC 9112, 9.3.2). */
   #onRequest(request: IncomingMessage, response: Answering): void {
     const { socket } = request;
     this.#connections.asked(request, response);
@@ -154,7 +157,7 @@ export class ClientListeners {
     this.#behind.set(socket, waiting);
     before.once('close', () => {
       this.#behind.set(socket, (this.#behind.get(socket) ?? 1) - 1);
-      // Nobody is there for the answers of those that are left.
+      // Skip the queued request if the client has disconnected.
       if (!socket.destroyed) this.#handle(request, response);
     });
   }
@@ -166,7 +169,7 @@ export class ClientListeners {
       handler(request, response);
       return;
     }
-    // A quorum may never come: the requests of clients that gave up must not pile up.
+    // The member may never reach quorum, so drop queued requests whose clients have disconnected.
     const held = [request, response] as const;
     this.#waiting.add(held);
     response.once('close', () => this.#waiting.delete(held));
@@ -186,7 +189,7 @@ export class ClientListeners {
       requestTimeout: requestTimeoutMs,
       connectionsCheckingInterval: checkEveryMs,
       noDelay: true,
-      // A client whose machine is gone ends its watches this way.
+      // TCP keep-alive ends the watches of a client whose machine has disappeared.
       keepAlive: true,
       keepAliveInitialDelay: tcpKeepAliveMs,
     };

@@ -1,4 +1,4 @@
-// The response to GET /debug/member. (kit, member-probe.ts)
+// Serves GET /debug/member. The response type is `MemberProbe` in @corral/kit.
 import type { ServerResponse } from 'node:http';
 import type { MemberProbe } from '@corral/kit';
 import type { Backend } from '../member/backend.js';
@@ -8,7 +8,7 @@ import type { V3Routes } from './v2/v3-service.js';
 export type Probed = {
   readonly backend: Backend;
   readonly v3: V3Routes | undefined;
-  /** False while requests of clients wait for the member's first quorum. */
+  /** False while client requests are queued until the member first reaches quorum. */
   readonly serves: boolean;
 };
 

@@ -1,19 +1,19 @@
-// Users and roles as the store holds them, below etcd's own prefix "/2": /2/users/NAME,
-// /2/roles/NAME and /2/enabled, each value JSON in etcd's fields, so that data of etcd reads as
-// ours. Pure: texts in, values out. (etcd 2.3 documentation, auth_api.md)
+// Encodes v2 users and roles as they are stored under etcd's prefix "/2": /2/users/NAME,
+// /2/roles/NAME and /2/enabled. The values are JSON with etcd's field names, so that etcd's data
+// can be read as is. See auth_api.md in the etcd 2.3 documentation.
 
-/** Below it no key request reaches: users' keys live below "/1". */
+/** Key requests cannot reach this prefix, because user keys live under "/1". */
 export const authPrefix = '/2';
 export const usersPath = `${authPrefix}/users`;
 export const rolesPath = `${authPrefix}/roles`;
 export const enabledPath = `${authPrefix}/enabled`;
 
-/** The role that may do everything, and the user that always has it. */
+/** The name of the role with full access, and of the user who always has it. */
 export const rootName = 'root';
-/** The role of requests that say nothing about who they are. */
+/** The role of requests without credentials. */
 export const guestName = 'guest';
 
-/** Null where a request gave none: etcd shows the difference to an empty list. */
+/** Null if the request omitted the list, which etcd distinguishes from an empty one. */
 export type Names = readonly string[] | null;
 
 export type User = {
@@ -23,50 +23,53 @@ export type User = {
   readonly roles: Names;
 };
 
-/** Patterns of keys: exact, or a prefix when they end with "*". */
+/** Key patterns. Each matches exactly, or as a prefix if it ends with "*". */
 export type Patterns = { readonly read: Names; readonly write: Names };
 
 export type Role = { readonly role: string; readonly kv: Patterns };
 
 const everything: Patterns = { read: ['/*'], write: ['/*'] };
 export const rootRole: Role = { role: rootName, kv: everything };
-/** What the first switching-on gives to guests, so that nothing changes until it is narrowed. */
+/**
+ * The guest role that is created when auth is first enabled. It has full access, so nothing changes
+ * until it is restricted.
+ */
 export const firstGuestRole: Role = { role: guestName, kv: everything };
 
-/** The store's value of a user. */
+/** Encodes a user for the store. */
 export function encodeUser({ user, password, roles }: User): string {
   return JSON.stringify({ user, password, roles });
 }
 
-/** The store's value of a role, which is also how the API shows it. */
+/** Encodes a role for the store, in the same form as the API shows it. */
 export function encodeRole(role: Role): string {
   return JSON.stringify(roleBody(role));
 }
 
-/** A role as a JSON body has it. */
+/** Converts a role to its JSON body. */
 export function roleBody({ role, kv }: Role): object {
   return { role, permissions: { kv: { read: kv.read, write: kv.write } } };
 }
 
-/** A user out of the store; what is no user of etcd's has no password that fits and no role. */
+/** Decodes a stored user. A malformed value yields a user with no valid password and no granted roles. */
 export function decodeUser(name: string, value: string): User {
   const fields = parse(value);
   const password = typeof fields['password'] === 'string' ? fields['password'] : '';
   return withRootRole({ user: name, password, roles: names(fields['roles']) });
 }
 
-/** A role out of the store; what is no role of etcd's permits nothing. */
+/** Decodes a stored role. A malformed value yields a role without permissions. */
 export function decodeRole(name: string, value: string): Role {
   const kv = object(object(parse(value)['permissions'])['kv']);
   return { role: name, kv: { read: names(kv['read']), write: names(kv['write']) } };
 }
 
-/** The order of etcd's lists: that of the bytes. */
+/** Compares strings by their UTF-8 bytes, which is how etcd sorts its lists. */
 export function byBytes(left: string, right: string): number {
   return Buffer.compare(Buffer.from(left), Buffer.from(right));
 }
 
-/** The user root has the role root whatever is written of it. */
+/** Ensures that the root user has the root role, regardless of what is stored. */
 export function withRootRole(user: User): User {
   if (user.user !== rootName || user.roles?.includes(rootName) === true) return user;
   return { ...user, roles: [...(user.roles ?? []), rootName] };

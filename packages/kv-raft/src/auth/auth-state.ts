@@ -1,5 +1,5 @@
-// Who may do what, read from this member's store: a parsed copy that is dropped whenever something
-// below "/2" changes, by whichever member's request or by a snapshot.
+// A parsed cache of the users and roles in this member's store. It is invalidated whenever anything
+// under "/2" changes, through any member's request or a snapshot.
 import type { Store } from '@corral/store';
 import {
   byBytes,
@@ -13,7 +13,7 @@ import {
 } from './auth-data.js';
 import type { Role, User } from './auth-data.js';
 
-/** A value and the index of its last change, for compare and swap. */
+/** A value with the index of its last change, for compare-and-swap. */
 export type Held<T> = { readonly value: T; readonly modifiedIndex: number };
 
 export class AuthState {
@@ -27,17 +27,17 @@ export class AuthState {
     this.#store = store;
   }
 
-  /** Off until switched on; a field, since every request on a key asks. */
+  /** False until auth is enabled. Cached in a field, because every key request checks it. */
   get enabled(): boolean {
     return this.#enabled;
   }
 
-  /** Grows with every change of users, roles or the switch. */
+  /** Increases with every change to users, roles or the enabled flag. */
   get revision(): number {
     return this.#revision;
   }
 
-  /** The data below "/2" changed, or all of the store did. */
+  /** Invalidates the cache, after data under "/2" changed or the whole store was replaced. */
   reload(): void {
     this.#revision += 1;
     this.#users.clear();
@@ -45,7 +45,7 @@ export class AuthState {
     this.#enabled = this.#read(enabledPath)?.value === 'true';
   }
 
-  /** A path below "/2" holds something: a directory that has been made, or the switch. */
+  /** Whether a path under "/2" exists, such as one of the directories or the enabled flag. */
   holds(path: string): boolean {
     return this.#store.get(path, { recursive: false, sorted: false }).ok;
   }
@@ -54,23 +54,23 @@ export class AuthState {
     return this.#cached(this.#users, usersPath, name, decodeUser);
   }
 
-  /** The role root is not in the store, and always there. */
+  /** The root role is built in and not stored. */
   role(name: string): Held<Role> | undefined {
     if (name === rootName) return { value: rootRole, modifiedIndex: 0 };
     return this.#cached(this.#roles, rolesPath, name, decodeRole);
   }
 
-  /** Sorted; names that begin with "_" are hidden, as keys are. */
+  /** Returns sorted names. Like keys, names that start with "_" are hidden. */
   userNames(): readonly string[] {
     return this.#names(usersPath).sort(byBytes);
   }
 
-  /** Sorted, with root. */
+  /** Returns sorted names, including root. */
   roleNames(): readonly string[] {
     return [...this.#names(rolesPath), rootName].sort(byBytes);
   }
 
-  /** Only what is there is remembered, so that strangers cannot fill the map with names. */
+  /** Caches only entries that exist, so that an attacker cannot fill the cache with made-up names. */
   #cached<T>(
     known: Map<string, Held<T>>,
     folder: string,

@@ -1,7 +1,11 @@
-// Jobs that wait for one worker: each address has its turn, and for an address each user, however
-// much the others want. There is an end to what waits; who wants most makes room.
+// A bounded, fair queue of jobs for one worker. It serves addresses round-robin, and users
+// round-robin within each address, however many jobs each submits. When it is full, it drops a job
+// of the heaviest requester.
 
-/** Who asks, from the widest circle to the narrowest. All have the same depth. */
+/**
+ * Identifies a requester, from the broadest group to the narrowest, such as [address, user]. All
+ * keys have the same length.
+ */
 export type Asker = readonly string[];
 
 export class FairQueue<Job> {
@@ -12,7 +16,10 @@ export class FairQueue<Job> {
     this.#most = most;
   }
 
-  /** Gives back what there is no room for: a job of who wants most, perhaps this one. */
+  /**
+   * If the queue overflows, returns the evicted job. It belongs to the heaviest requester, and may
+   * be `job` itself.
+   */
   add(asker: Asker, job: Job): Job | undefined {
     this.#all.add(asker, job);
     return this.#all.size > this.#most ? this.#all.giveUp(asker) : undefined;
@@ -23,7 +30,7 @@ export class FairQueue<Job> {
   }
 }
 
-/** Whose turn comes next stands first; a circle without jobs is not kept. */
+/** A node in the tree of requesters. Subgroups are kept in round-robin order, and removed when empty. */
 class Circle<Job> {
   readonly #circles = new Map<string, Circle<Job>>();
   readonly #jobs: Job[] = [];
@@ -51,7 +58,7 @@ class Circle<Job> {
     return this.#jobs.shift();
   }
 
-  /** The last job of the largest circle; among equals of the one that `requester` is in. */
+  /** Removes the newest job of the largest subgroup. On a tie, prefers the requester's own subgroup. */
   giveUp([own = '', ...rest]: Asker): Job | undefined {
     this.size -= 1;
     let largest = own;

@@ -1,7 +1,7 @@
-// Who may do what, request by request: on keys by the roles of the user, or of the guest where a
-// request names nobody; on members and on auth itself by the role root. What is decided is decided
-// by this member's copy of the data at that moment, as in etcd, before anything enters the log:
-// entries carry no identity, so that no member can apply what another refuses.
+// Authorizes v2 requests. Keys are checked against the user's roles, or the guest role for
+// anonymous requests. Membership and auth changes require the root role. As in etcd, the decision
+// uses this member's current data and precedes the proposal. Log entries carry no identity, so no
+// member can apply an entry that another rejects.
 import type { AuthState } from './auth-state.js';
 import { guestName, rootName } from './auth-data.js';
 import type { User } from './auth-data.js';
@@ -10,22 +10,23 @@ import type { Passwords } from './passwords.js';
 import { permits } from './permissions.js';
 import type { KeyAccess } from './permissions.js';
 
-/** 'busy': too many passwords wait to be checked; nothing was decided. */
+/** 'busy' means that no decision was made, because too many passwords are waiting to be verified. */
 export type Decision = 'allowed' | 'refused' | 'busy';
 
-/** Where a request comes from. */
+/** The origin of a request. */
 export type Sender = {
   readonly address?: string | undefined;
-  /** Of the client certificate that was demanded and shown. */
+  /** The common name of the verified client certificate, if one was required. */
   readonly commonName?: string | undefined;
 };
 
-/** Guards what only root may do. */
+/** Guards operations that require root. */
 export type RootGate = Pick<Gate, 'enabled' | 'isRoot'>;
 
 /**
- * For the v2 API's membership changes and the other HTTP routes for root: each API that has authentication on has to
- * admit the sender. Calls of the v3 API check v3 authentication alone, and /v2/auth checks that of v2 alone.
+ * Combines the root checks of both APIs, for v2 membership changes and other root-only HTTP routes.
+ * Each API that has auth enabled must admit the sender. In contrast, v3 calls check only v3 auth,
+ * and /v2/auth only v2 auth.
  */
 export function rootOfBoth(v2: RootGate, v3: RootGate | undefined): RootGate {
   if (v3 === undefined) return v2;
@@ -40,7 +41,7 @@ export function rootOfBoth(v2: RootGate, v3: RootGate | undefined): RootGate {
   };
 }
 
-/** A user whose password changes under every check is not let in. */
+/** Verification is retried if the password changes meanwhile. After this many attempts, the user is rejected. */
 const roundsMax = 3;
 
 export class Gate {
@@ -52,14 +53,14 @@ export class Gate {
     this.#passwords = passwords;
   }
 
-  /** Without it everything is allowed, and nothing here needs to be asked. */
+  /** While auth is disabled, everything is allowed and callers can skip the checks. */
   get enabled(): boolean {
     return this.#state.enabled;
   }
 
   /**
-   * May the sender of this Authorization header reach a key? Without the header a client certificate
-   * names the user, as in etcd 3.4; who is no user there is a guest.
+   * Decides whether the sender may access a key. Without an Authorization header, the client
+   * certificate names the user, as in etcd 3.4. If it names no known user, the sender is a guest.
    */
   async mayAccess(
     authorization: string | undefined,
@@ -67,7 +68,7 @@ export class Gate {
     sender: Sender = {},
   ): Promise<Decision> {
     if (!this.enabled) return 'allowed';
-    // Bad credentials are refused; they do not make a guest.
+    // Invalid credentials are rejected rather than treated as a guest.
     const isNamed = authorization !== undefined && authorization !== '';
     const user = isNamed
       ? await this.#identify(authorization, sender.address)
@@ -77,7 +78,7 @@ export class Gate {
     return decide(roles.some((role) => this.#permits(role, access)));
   }
 
-  /** May the sender of this Authorization header change members, users and roles? */
+  /** Decides whether the sender may change members, users and roles. */
   async isRoot(authorization: string | undefined, sender: Sender = {}): Promise<Decision> {
     if (!this.enabled) return 'allowed';
     const certified = (authorization ?? '') === '' ? this.#certified(sender) : undefined;
@@ -105,7 +106,7 @@ export class Gate {
       const asked = this.#state.user(credentials.name)?.value.password;
       const verdict = await this.#passwords.verify(credentials, asked, address);
       if (verdict === 'busy') return 'busy';
-      // Meanwhile the user may have changed: what counts is what is there now.
+      // The user may have changed during the verification, so use the current record.
       const now = this.#state.user(credentials.name)?.value;
       if (now?.password !== asked) continue;
       return verdict === 'right' && now !== undefined ? now : 'refused';

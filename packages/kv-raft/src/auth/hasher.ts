@@ -1,28 +1,32 @@
-// bcrypt off the event loop: one worker, started when first needed, and a queue with an end. A hash
-// takes a tenth of a second of one core; heartbeats do not wait for it.
+// Runs bcrypt off the event loop, in one lazily started worker with a bounded queue. A hash takes
+// about 100 ms of CPU time, which must not delay heartbeats.
 import { Worker } from 'node:worker_threads';
 import { bcryptSource } from './bcrypt-source.js';
 
-/** bcrypt uses no more of a password. (golang.org/x/crypto/bcrypt cuts silently; we refuse.) */
+/**
+ * bcrypt ignores bytes beyond this. golang.org/x/crypto/bcrypt truncates silently, but Corral
+ * rejects longer passwords.
+ */
 export const passwordBytesMax = 72;
-/** About five seconds of work; who comes then is told to come again. */
+/** About five seconds of work. Further requests are told to retry. */
 const pendingMax = 64;
-/** 2 ^ 10 rounds, as etcd has it. */
+/** 2^10 rounds, as in etcd. */
 export const costByDefault = 10;
 
 type Job = {
   readonly password: string;
-  /** The hash whose settings and salt are taken; a number: new ones with this cost. */
+  /** An existing hash whose cost and salt are reused, or the cost for a hash with a new salt. */
   readonly like: string | number;
 };
 type Answer = { readonly id: number; readonly hash: string };
 
 export interface PasswordHasher {
-  /** A new hash with a new salt, or undefined when there is too much to do. Each step of `cost` doubles the time. */
+  /** Hashes with a new salt. Resolves to undefined if the queue is full. Each step of `cost` doubles the time. */
   hash(password: string, cost?: number): Promise<string | undefined>;
   /**
-   * The hash of `password` with the cost and the salt of `like`: equal to it if the password is
-   * right. '' when `like` is no bcrypt hash, undefined when there is too much to do.
+   * Hashes `password` with the cost and salt of the hash `like`, so the result equals `like` if the
+   * password is right. Resolves to '' if `like` is not a bcrypt hash, and to undefined if the queue
+   * is full.
    */
   hashLike(password: string, like: string): Promise<string | undefined>;
   close(): Promise<void>;
@@ -60,7 +64,7 @@ export class BcryptHasher implements PasswordHasher {
 
   #start(): Worker {
     const worker = new Worker(`${libraryText()}\n${serving}`, { eval: true });
-    // A process that has nothing else to do ends.
+    // Do not keep the process alive for the worker.
     worker.unref();
     worker.on('message', ({ id, hash }: Answer) => {
       this.#pending.get(id)?.(hash);
@@ -72,7 +76,7 @@ export class BcryptHasher implements PasswordHasher {
     return worker;
   }
 
-  /** Nobody waits for this worker any more; the next job starts another. */
+  /** Resolves all pending jobs with undefined and returns the worker. The next job starts a new one. */
   #end(): Worker | undefined {
     const worker = this.#worker;
     this.#worker = undefined;
@@ -82,7 +86,10 @@ export class BcryptHasher implements PasswordHasher {
   }
 }
 
-/** What the worker does: a job in, its hash out. "$2a$" is the form that every etcd reads. */
+/**
+ * The worker's code, which hashes each job that it receives. It uses the "$2a$" format, which every
+ * etcd can read.
+ */
 const serving = `
 const { parentPort } = require('node:worker_threads');
 const newSalt = (cost) => '$2a$' + bcrypt.genSaltSync(cost).slice(4);
@@ -95,7 +102,7 @@ parentPort.on('message', ({ id, password, like }) => {
 });
 `;
 
-/** The library as the constant "bcrypt" of a script. */
+/** Returns script code that defines the library as the constant `bcrypt`. */
 function libraryText(): string {
   const around = 'const module = { exports: {} }; const exports = module.exports; let define;';
   return `const bcrypt = (() => { ${around}\n${bcryptSource()}\nreturn module.exports; })();`;

@@ -1,9 +1,9 @@
-// Grants and revocations as changes of a value. Pure. The refusals are etcd's words.
-// (etcd 2.3 documentation, auth_api.md)
+// Applies grants and revocations to users and roles, with etcd's error messages. See auth_api.md in
+// the etcd 2.3 documentation.
 import { byBytes } from './auth-data.js';
 import type { Names, Patterns, Role, User } from './auth-data.js';
 
-/** An answer other than success: an HTTP status, and its message. */
+/** An error result with its HTTP status and message. */
 export type Refusal = { readonly ok: false; readonly status: number; readonly message: string };
 export type Merged<T> = { readonly ok: true; readonly value: T } | Refusal;
 
@@ -11,15 +11,15 @@ export function refuse(status: number, message: string): Refusal {
   return { ok: false, status, message: `auth: ${message}` };
 }
 
-/** What is asked of a user that exists. */
+/** A requested change to an existing user. */
 export type UserChange = {
-  /** Undefined: it stays. */
+  /** Undefined keeps the current password. */
   readonly password: string | undefined;
   readonly grant: readonly string[];
   readonly revoke: readonly string[];
 };
 
-/** What is asked of a role that exists. */
+/** A requested change to an existing role. */
 export type RoleChange = { readonly grant: Patterns; readonly revoke: Patterns };
 
 export function mergeUser(old: User, change: UserChange): Merged<User> {
@@ -71,12 +71,12 @@ function mergePatterns(
     }
     patterns.add(pattern);
   }
-  // Revoking what was not granted is no mistake here, unlike with a user's roles.
+  // Unlike with a user's roles, revoking a permission that was not granted is not an error.
   for (const pattern of change.revoke[kind] ?? []) patterns.delete(pattern);
   return { ok: true, value: [...patterns].sort(byBytes) };
 }
 
-/** As etcd compares: no list is not the same as an empty one. */
+/** As in etcd, a missing list differs from an empty one. */
 function sameNames(left: Names, right: Names): boolean {
   if (left === null || right === null) return left === right;
   return left.length === right.length && left.every((name, i) => name === right[i]);

@@ -1,5 +1,5 @@
-// Is this the user's password? bcrypt decides, and what it said yes to is remembered under a keyed
-// hash, so that a client pays for it once and not with every request. Only yes is remembered.
+// Verifies passwords with bcrypt. Successful verifications are cached under a keyed hash, so that a
+// client pays for bcrypt once rather than on every request. Failures are never cached.
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Credentials } from './basic.js';
 import { costByDefault, passwordBytesMax } from './hasher.js';
@@ -7,23 +7,23 @@ import type { PasswordHasher } from './hasher.js';
 import { FairQueue } from './fair-queue.js';
 import type { Asker } from './fair-queue.js';
 
-/** 'busy': too many passwords wait to be checked. */
+/** 'busy' means that too many passwords are waiting to be verified. */
 export type Verdict = 'right' | 'wrong' | 'busy';
 
-/** Clients whose passwords are remembered; the one that came first is forgotten first. */
+/** The size of the cache of verified passwords. The oldest entry is evicted first. */
 const verifiedMax = 4096;
-/** Different passwords of one user that one address may have waiting. */
+/** Limit on the distinct passwords that one address may have pending for one user. */
 const askingMax = 8;
-/** Passwords that wait, of all: about five seconds of work. */
+/** Limit on all queued passwords: about five seconds of work. */
 const waitingMax = 48;
 
 export class Passwords {
   readonly #hasher: PasswordHasher;
   readonly #revision: () => number;
   readonly #cost: number;
-  /** The hash for users who do not exist: a comparison with it takes as long, and never fits. */
+  /** Used for nonexistent users. A comparison with it takes the usual time and never matches. */
   readonly #nobodysHash: string;
-  /** Of this process alone: what is remembered tells nothing about passwords. */
+  /** Random for each process, so that the cache reveals nothing about the passwords. */
   readonly #key = randomBytes(32);
   readonly #verified = new Set<string>();
   readonly #running = new Map<string, Promise<Verdict>>();
@@ -32,7 +32,7 @@ export class Passwords {
   #isBusy = false;
   #verifiedRevision = 0;
 
-  /** `revision` grows with every change of users and roles: then everything is asked again. */
+  /** `revision` must increase with every change to users or roles, which invalidates the cache. */
   constructor(hasher: PasswordHasher, revision: () => number, cost = costByDefault) {
     this.#hasher = hasher;
     this.#revision = revision;
@@ -40,14 +40,15 @@ export class Passwords {
     this.#nobodysHash = `$2a$${String(cost).padStart(2, '0')}$${'.'.repeat(53)}`;
   }
 
-  /** A hash to store; undefined when there is too much to do. */
+  /** Hashes a password for storage. Resolves to undefined if the hasher is overloaded. */
   hash(password: string): Promise<string | undefined> {
     return this.#hasher.hash(password, this.#cost);
   }
 
   /**
-   * `storedHash` is the user's hash, undefined when there is no such user: that takes as long. `address`
-   * is the client's: who floods from one keeps nobody out who comes from another.
+   * `storedHash` is undefined if the user does not exist, which takes just as long to verify.
+   * `address` is the client's. It is used for fairness, so that a flood from one address cannot
+   * lock out others.
    */
   async verify(
     credentials: Credentials,
@@ -57,7 +58,8 @@ export class Passwords {
     if (Buffer.byteLength(credentials.password) > passwordBytesMax) return 'wrong';
     const digest = this.#digest(credentials, stored);
     if (this.#isVerified(digest)) return 'right';
-    // The same question, asked by many connections of one client at once, is one question.
+    // Concurrent identical requests, such as those from one client's connections, share one
+    // verification.
     const running = this.#running.get(digest);
     if (running !== undefined) return running;
     const asked = this.#ask(credentials, stored, address);
@@ -76,13 +78,13 @@ export class Passwords {
     return this.#hasher.close();
   }
 
-  /** One user's passwords, or those of users who do not exist, leave room for the others'. */
+  /** Limits the pending passwords per address and user, so that one user cannot crowd out the others. */
   async #ask(
     { name, password }: Credentials,
     stored: string | undefined,
     address: string,
   ): Promise<Verdict> {
-    // What cannot be a name stands for all who do not exist.
+    // All nonexistent users share the key "/", which is not a valid name.
     const asker = [address, stored === undefined ? '/' : name];
     const whose = JSON.stringify(asker);
     const asking = this.#asking.get(whose) ?? 0;
@@ -98,7 +100,7 @@ export class Passwords {
     }
   }
 
-  /** Resolves when the hasher is this asker's; false when others had to be preferred. */
+  /** Resolves to true once the requester may use the hasher, or to false if it was evicted from the queue. */
   #turn(asker: Asker): Promise<boolean> {
     if (!this.#isBusy) {
       this.#isBusy = true;
@@ -114,7 +116,8 @@ export class Passwords {
   }
 
   async #compare(password: string, stored: string | undefined): Promise<Verdict> {
-    // A value that is no hash is compared as nobody's, so that it shows no difference either.
+    // Treat a stored value that is not a hash like a nonexistent user, so that the timing reveals
+    // nothing.
     const isHash = stored !== undefined && /^\$2[aby]\$\d\d\$[./A-Za-z0-9]{53}$/.test(stored);
     const like = isHash ? stored : this.#nobodysHash;
     const hash = await this.#hasher.hashLike(password, like);
@@ -143,7 +146,7 @@ export class Passwords {
   }
 }
 
-/** Takes the same time wherever the difference is. */
+/** Compares in constant time. */
 function sameText(left: string, right: string): boolean {
   const a = Buffer.from(left);
   const b = Buffer.from(right);

@@ -1,8 +1,9 @@
-// Which keys a role reaches. Pure. A pattern is a key, or a prefix when it ends with "*": "/foo*"
-// covers /foobar, "/foo/*" does not. (etcd 2.3 documentation, authentication.md)
+// Decides which keys a role may access. A pattern is an exact key, or a prefix if it ends with "*":
+// "/foo*" covers /foobar, but "/foo/*" does not. See authentication.md in the etcd 2.3
+// documentation.
 //
-// etcd compares the path as it was sent, so that "/a/" may be listed under "/a/*" and "/a" may not.
-// Here the key counts, whatever slashes were sent behind it: below.
+// etcd compares the path as it was sent, so "/a/*" permits listing "/a/" but not "/a". Corral
+// ignores trailing slashes and permits both (see `covers`).
 import { rootName } from './auth-data.js';
 import type { Role } from './auth-data.js';
 
@@ -10,13 +11,13 @@ export type KeyMethodName = 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
 
 export type KeyAccess = {
   readonly method: KeyMethodName;
-  /** Clean: "/" or "/a/b", without a slash at the end. */
+  /** Canonical, such as "/" or "/a/b", with no trailing slash. */
   readonly key: string;
-  /** Everything below the key is meant too: only a prefix can permit that. */
+  /** Whether the request also affects everything under the key. Only a prefix pattern can permit that. */
   readonly recursive: boolean;
 };
 
-/** True when the role permits it. The role root permits everything, what is unknown nothing. */
+/** The root role permits everything. Other roles permit nothing for an unknown method. */
 export function permits(role: Role, access: KeyAccess): boolean {
   if (role.role === rootName) return true;
   const patterns = patternsFor(role, access.method) ?? [];
@@ -42,8 +43,8 @@ function covers(pattern: string, { method, key, recursive }: KeyAccess): boolean
   if (!pattern.endsWith('*')) return !recursive && withoutSlash(pattern) === key;
   const prefix = pattern.slice(0, -1);
   if (key.startsWith(prefix)) return true;
-  // What a directory is read for, or posted to, lies below it: "/a/*" is enough for "/a". Writing
-  // or removing the directory itself is another thing.
+  // Reading or posting to a directory concerns its children, so "/a/*" is enough for "/a". Writing
+  // or deleting the directory itself is not covered.
   const meansContent = method === 'GET' || method === 'HEAD' || method === 'POST';
   return meansContent && prefix === `${key}/`;
 }

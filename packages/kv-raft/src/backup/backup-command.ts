@@ -1,5 +1,5 @@
-// `etcd2 backup`: what `etcdctl backup` runs. It lives here because this package alone knows the
-// files; etcdctl finds it by the name of the program.
+// The `etcd2 backup` command, which `etcdctl backup` runs. It lives here because only this package
+// knows the on-disk format. etcdctl finds the command by its program name.
 import {
   errorMessage,
   goFlagsMessage,
@@ -12,7 +12,7 @@ import { backUp } from './backup.js';
 
 const names = ['data-dir', 'wal-dir', 'backup-dir', 'backup-wal-dir'];
 
-/** Gives the exit code: 0, 1 (could not), 2 (wrong command line). */
+/** Returns the exit code: 0 on success, 1 if the backup failed, 2 for a usage error. */
 export async function runBackup(
   words: readonly string[],
   stderr: (text: string) => void,

@@ -1,7 +1,7 @@
-// A copy of a member's data directory that cannot be taken for the member: the newest snapshot and
-// the log behind it under new ids, so that it never meets its old cluster. Nothing in the source is
-// changed and nobody asks who uses it: a member that runs may be copied. What is made of the copy is
-// --force-new-cluster's business. (etcd 2.3 documentation, admin_guide.md, "Disaster recovery")
+// Backs up a member's data directory. The backup holds the newest snapshot and the log entries
+// after it, under new cluster and member IDs, so that it can never contact the old cluster. The
+// source is neither modified nor locked, so a running member can be backed up. Restoring is the job
+// of --force-new-cluster. (etcd 2.3 documentation, admin_guide.md, "Disaster recovery")
 import type { Logger, Prng } from '@corral/kit';
 import { defaultPeerUrls } from '../bootstrap/force-new-cluster.js';
 import { createMember, inspectDataDir } from '../disk/data-dir.js';
@@ -17,20 +17,23 @@ import { nameOf, readEtcdData } from '../etcd-data/state.js';
 export type BackupOptions = Omit<DataDirOptions, 'dataDir' | 'walDir'> & {
   readonly from: MemberFolders;
   readonly to: MemberFolders;
-  /** For the new ids. */
+  /** Generates the new cluster and member IDs. */
   readonly prng: Prng;
 };
 
 export type BackupResult = {
   readonly identity: Identity;
-  /** The last entry in the copy, and the last of which the member knew that it was committed. */
+  /**
+   * The index of the last entry in the backup. `commitIndex` is the last index that the member knew
+   * to be committed.
+   */
   readonly lastIndex: number;
   readonly commitIndex: number;
 };
 
 /**
- * Copies `from` to `to`, which must hold no member yet. Entries that were not known to be committed
- * are copied too. Rejects with DiskError, and leaves no member behind then.
+ * Copies `from` to `to`, which must not contain a member yet. Entries not known to be committed are
+ * copied too. On failure, rejects with DiskError and leaves no member in `to`.
  */
 export async function backUp(options: BackupOptions): Promise<BackupResult> {
   const { from, to, fs, prng, logger } = options;
@@ -42,7 +45,7 @@ export async function backUp(options: BackupOptions): Promise<BackupResult> {
   const commitIndex = Math.max(hardState.commit, base);
   const behind = entries.filter(({ index }) => index > base);
   const target = { ...options, ...to, walDir: to.walDir };
-  // Files that are not on the disk are nobody else's.
+  // An injected file system is not shared with other processes, so it needs no lock.
   const lock = fs === undefined ? await holdDataDir(target) : undefined;
   try {
     refuseFull(to.dataDir);
@@ -59,7 +62,7 @@ export async function backUp(options: BackupOptions): Promise<BackupResult> {
   return { identity, lastIndex: behind.at(-1)?.index ?? base, commitIndex };
 }
 
-/** Makes a backup of ours from the data of a real etcd, which may run. */
+/** Creates a Corral backup from the data directory of a real etcd, which may be running. */
 async function backUpEtcd(options: BackupOptions): Promise<BackupResult> {
   const { from, to, prng, logger } = options;
   const data = await readEtcdData(from, logger);
@@ -82,9 +85,9 @@ async function backUpEtcd(options: BackupOptions): Promise<BackupResult> {
 type Place = { readonly index: number; readonly term: number };
 
 /**
- * The backup of a whole cluster: that of the member whose log is the newest, as an election finds it. With a
- * majority of the members at hand, nothing is missing that a client was told of. Rejects with DiskError, and
- * leaves no member behind then.
+ * Backs up a cluster by copying the member with the most up-to-date log, compared as in a Raft
+ * election. If `from` includes a majority of the members, the backup contains every acknowledged
+ * write. On failure, rejects with DiskError and leaves no member in `to`.
  */
 export async function backUpNewest({
   from,
@@ -125,6 +128,6 @@ function newId(prng: Prng): string {
       .below(2 ** 32)
       .toString(16)
       .padStart(8, '0');
-  // Never zero, which is no id.
+  // Zero is not a valid ID.
   return BigInt(`0x${half()}${half()}`).toString(16).replace(/^0$/, '1');
 }

@@ -1,6 +1,7 @@
-// --force-new-cluster: what is left of a cluster that lost its majority becomes a cluster of one. The
-// log gets entries that remove everybody else, committed by decree; ids and data stay. (etcd 2.3
-// documentation, admin_guide.md, "Disaster recovery")
+// Implements --force-new-cluster, which turns a survivor of a cluster that lost quorum into a
+// single-member cluster. Entries that remove all other members are appended to the log and marked
+// as committed without consensus. IDs and data are preserved. (etcd 2.3 documentation,
+// admin_guide.md, "Disaster recovery")
 import type { Logger } from '@corral/kit';
 import type { Entry, MembershipChange, NodeId } from '@corral/raft';
 import { encodeChangeContext } from '../member/members.js';
@@ -9,12 +10,13 @@ import { V2Machine } from '../member/v2-machine.js';
 import type { RecoveredState, Storage } from '../disk/storage.js';
 import { compareIds } from '../member/ids.js';
 
-/** etcd's, of which nobody but this machine can make use. */
+/** etcd's default peer URLs, which are only reachable from the local machine. */
 export const defaultPeerUrls = ['http://localhost:2380', 'http://localhost:7001'];
 
 /**
- * Writes the decree into the log; gives the state to start with. `peerUrls`: of a member that is not in
- * the list, as after a backup (etcd gives it localhost's). Rejects when the disk fails.
+ * Appends the forced membership changes to the log and returns the state to start with. `peerUrls`
+ * is used if this member is not yet a voter, as after a backup (etcd uses the localhost URLs).
+ * Rejects on a disk failure.
  */
 export async function forceNewCluster(
   recovered: RecoveredState,
@@ -39,10 +41,10 @@ export async function forceNewCluster(
 }
 
 /**
- * The state of a cluster of one, and the entries that make it so. Every entry of the log counts:
- * etcd drops those that it does not know to be committed, but the index that says so is written
- * behind the answer to the client, so an acknowledged write may be among them. `snapshotMemberIds`: members
- * that the snapshot knows beside its voters.
+ * Returns the state of a single-member cluster and the entries appended to reach it. All log
+ * entries are kept. etcd drops those not known to be committed, but the commit index is persisted
+ * after the response to the client, so they may include an acknowledged write. `snapshotMemberIds`
+ * lists the members in the snapshot's state machine, which may include members that are not voters.
  */
 export function standalone(
   recovered: RecoveredState,
@@ -55,7 +57,7 @@ export function standalone(
   const { identity, snapshot, entries, hardState } = recovered;
   const base = snapshot?.meta.index ?? 0;
   const voters = new Set<NodeId>(snapshot?.meta.voters ?? []);
-  // One that was announced and never came goes, too.
+  // Also remove members that were announced but never joined.
   const members = new Set<NodeId>([...voters, ...(snapshot?.meta.learners ?? []), ...announced]);
   for (const { index, change } of entries) {
     if (index <= base || change === undefined) continue;
@@ -79,7 +81,7 @@ export function standalone(
   return { state, appended };
 }
 
-/** All of `snapshot`, those that were announced among them. */
+/** Returns the IDs of all members in `snapshot`, including those that were only announced. */
 function membersIn(snapshot: RecoveredState['snapshot']): readonly NodeId[] {
   if (snapshot === undefined) return [];
   const machine = new V2Machine(() => undefined);
@@ -98,7 +100,7 @@ function decree(
   const changes = others.map((node): MembershipChange => {
     return { kind: 'remove', node, context: context([]) };
   });
-  // Added first: a log in which nobody is left has no leader.
+  // Add this member first, because a configuration without voters cannot elect a leader.
   if (!voters.has(self.id)) {
     changes.unshift({ kind: 'add', node: self.id, context: context(self.peerUrls) });
   }

@@ -1,5 +1,5 @@
-// Joining: a running cluster that has added this member, or a check that a new cluster is not one
-// that this member belonged to before.
+// Plans how a member joins a running cluster that has already added it, and checks that a member of
+// a new cluster has not been bootstrapped before.
 import { fetchCluster } from '@corral/etcd-client';
 import type { Dialling } from '@corral/kit';
 import { BootstrapError } from '@corral/server-kit';
@@ -10,7 +10,7 @@ import { bootstrappedBefore } from '../member/ids.js';
 const joinTimeoutMs = 10_000;
 const checkTimeoutMs = 1_000;
 
-/** --initial-cluster-state existing. Throws BootstrapError E_JOIN with etcd's texts. */
+/** Handles --initial-cluster-state existing. Throws BootstrapError (E_JOIN) with etcd's messages. */
 export async function planJoin(
   config: ServerConfig,
   dialling: Dialling,
@@ -71,8 +71,8 @@ export async function planJoin(
 }
 
 /**
- * A member of a new cluster asks the others whether it has been there before: with its data gone
- * it must not come back under the same id, or it could vote twice.
+ * Asks the other members of a new cluster whether this member has run before. A member that lost
+ * its data must not rejoin under the same ID, or it could vote twice in one term.
  */
 export async function refuseIfBootstrapped(
   plan: BootstrapPlan & { readonly kind: 'new' },

@@ -1,5 +1,6 @@
-// How a member without a log comes to its identity and its first members: from the initial cluster,
-// through discovery, or by joining a running cluster. (etcd 2.3 documentation, clustering.md)
+// Describes how a member without a log gets its identity and initial members: from the initial
+// cluster, through discovery, or by joining a running cluster. (etcd 2.3 documentation,
+// clustering.md)
 import type { NodeId } from '@corral/raft';
 import { BootstrapError } from '@corral/server-kit';
 import type { ServerConfig } from '../config/config.js';
@@ -16,20 +17,20 @@ export type BootstrapPlan =
       readonly kind: 'new';
       readonly clusterId: string;
       readonly memberId: NodeId;
-      /** Sorted by numeric id. */
+      /** Sorted by numeric ID. */
       readonly members: readonly BootstrapMember[];
     }
-  /** The log begins empty; everything comes from the leader. */
+  /** The member starts with an empty log and receives everything from the leader. */
   | {
       readonly kind: 'join';
       readonly clusterId: string;
       readonly memberId: NodeId;
       readonly members: readonly BootstrapMember[];
     }
-  /** Discovery is full: run as a proxy of these peers. */
+  /** The discovery cluster is full, so the process runs as a proxy for these peers. */
   | { readonly kind: 'proxy'; readonly peerUrls: readonly string[] };
 
-/** The plan of a new cluster whose members are known. Throws BootstrapError. */
+/** Plans a new cluster whose members are known. Throws BootstrapError. */
 export function planNewCluster(
   config: Pick<ServerConfig, 'name' | 'initialAdvertisePeerUrls'>,
   cluster: ReadonlyMap<string, readonly string[]>,
@@ -41,7 +42,7 @@ export function planNewCluster(
   return { kind: 'new', clusterId: clusterId(ids), memberId: memberId(own, token), members };
 }
 
-/** The members of an initial cluster, sorted by id. */
+/** Returns the members of an initial cluster, sorted by ID. Throws BootstrapError if a URL appears twice. */
 export function membersOf(
   cluster: ReadonlyMap<string, readonly string[]>,
   token: string,
@@ -61,7 +62,7 @@ export function membersOf(
     .sort((a, b) => compareIds(a.id, b.id));
 }
 
-/** This member's URLs in the cluster; they must be those that it advertises. */
+/** Returns this member's peer URLs in `cluster`. Throws unless they match the URLs that it advertises. */
 function checkOwnEntry(
   config: Pick<ServerConfig, 'name' | 'initialAdvertisePeerUrls'>,
   cluster: ReadonlyMap<string, readonly string[]>,

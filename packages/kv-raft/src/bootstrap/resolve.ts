@@ -1,5 +1,5 @@
-// Which of the ways to begin applies: join, discovery, or a static cluster. What a way needs is
-// loaded when it is taken: a member that starts again needs none of it.
+// Chooses the bootstrap method: joining, discovery or a static cluster. The code for each method is
+// imported on demand, because a restarting member needs none of it.
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Dialling, Logger } from '@corral/kit';
@@ -16,7 +16,7 @@ import type { StartOptions } from './start-options.js';
 import { membersOf, planNewCluster } from './plan.js';
 import type { BootstrapPlan } from './plan.js';
 
-/** The plan of a member without a log. Throws BootstrapError. */
+/** Returns the bootstrap plan for a member that has no log yet. Throws BootstrapError. */
 export async function resolveBootstrap(
   options: StartOptions,
   dialling: Dialling,
@@ -55,8 +55,9 @@ export async function resolveBootstrap(
 }
 
 /**
- * The configuration with the members that the DNS names, and with the member's own URLs as the
- * cluster writes them where both lead to the same addresses.
+ * Returns the configuration with the initial cluster resolved from DNS SRV records, if used. If the
+ * member's advertised peer URLs resolve to the same addresses as its entry in the cluster, that
+ * entry's URLs replace them.
  */
 async function withCluster(options: StartOptions): Promise<ServerConfig> {
   const config = { ...options.config, initialCluster: await initialClusterOf(options) };
@@ -78,12 +79,12 @@ async function withCluster(options: StartOptions): Promise<ServerConfig> {
 }
 
 export const DiscoveryState = {
-  /** The peers of a process that is told to be a proxy. */
+  /** Finds the peers for a process that is configured as a proxy. */
   async proxyPeers(options: StartOptions): Promise<readonly string[]> {
     return (await import('@corral/proxy')).findPeers(options);
   },
 
-  /** The member exists: nothing about its registration need be remembered. */
+  /** Deletes the saved discovery registration, which is no longer needed once the member exists. */
   async forget(config: ServerConfig): Promise<void> {
     if (config.discovery !== undefined) await rm(discoveryStateFile(config), { force: true });
   },

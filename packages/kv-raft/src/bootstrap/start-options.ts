@@ -1,26 +1,29 @@
-// What a member is started with.
+// The options for starting a member.
 import type { Logger } from '@corral/kit';
 import type { LogPackage, ServerContext } from '@corral/server-kit';
 import type { ServerConfig } from '../config/config.js';
 import type { MemberFolders } from '../disk/data-dir.js';
 import type { Backend } from '../member/backend.js';
 
-/** Hands leadership over, answers what is in flight within `graceMs`, and ends. */
+/** Transfers leadership, responds to in-flight requests within `graceMs`, and shuts the member down. */
 export type Stop = (options: { readonly graceMs: number }) => Promise<void>;
 
 export type StartOptions = ServerContext & {
   readonly config: ServerConfig;
-  /** For the parts that have levels of their own; default `logger` for all. */
+  /** Returns the logger for a package that has its own log level. By default, all packages use `logger`. */
   readonly loggerFor?: ((name: LogPackage) => Logger) | undefined;
   readonly setLogLevel: Backend['setLogLevel'];
   readonly pid: number;
   readonly commandLine: readonly string[];
-  /** All code of a member is loaded, and it applies its log next. */
+  /** Called when all of the member's code is loaded, just before it applies its log. */
   readonly onLoaded?: (() => void) | undefined;
-  /** The member runs, and can be ended while it waits for others. */
+  /** Called once the member is running, so that it can be stopped while it still waits for its peers. */
   readonly onRunning?: ((stop: Stop) => void) | undefined;
-  /** The process has to end: the disk failed, or the log contradicts itself. */
+  /** Called when the process must exit because the disk failed or the log is inconsistent. */
   readonly onFatal: (error: unknown) => void;
-  /** This member was removed from the cluster. Its data is in `dirs`, which the start chose. */
+  /**
+   * Called when this member is removed from the cluster. `dirs` holds the data directories that
+   * were chosen at startup.
+   */
   readonly onRemoved: (folders: MemberFolders) => void;
 };

@@ -1,4 +1,5 @@
-// `--auth-token`: simple tokens, which members remember, or JSON Web Tokens, which carry all that is needed.
+// Parses `--auth-token`, which selects either simple tokens (stored by the members) or
+// self-contained JSON Web Tokens.
 import { nearestName, parseGoDuration } from '@corral/kit';
 import { Refused } from '@corral/server-kit';
 
@@ -20,18 +21,18 @@ export const signMethods = [
 
 export type WebTokenOptions = {
   readonly signMethod: string;
-  /** Files. With the public key alone tokens are only checked. */
+  /** Paths of the key files. With only a public key, tokens can be verified but not issued. */
   readonly publicKey: string | undefined;
   readonly privateKey: string | undefined;
   readonly ttlMs: number;
-  /** Options that etcd does not know, and does not refuse. */
+  /** Unknown options, which etcd ignores rather than rejects. */
   readonly unknown: readonly string[];
 };
 
 const known = ['sign-method', 'pub-key', 'priv-key', 'ttl'];
 const defaultTtl = '5m';
 
-/** Undefined: tokens are simple. Throws Refused. */
+/** Returns undefined for simple tokens. Throws `Refused` if the value is invalid. */
 export function readAuthToken(text: string): WebTokenOptions | undefined {
   const [kind, ...words] = text.split(',');
   if (kind === 'simple' || kind === '') return undefined;

@@ -1,12 +1,13 @@
-// The file of `--config-file`: keys are names of flags, but for TLS files, which have a section for each
-// side. As in etcd, each value has to be of the right type: a text in quotes where it looks like a number.
-// (etcd 3.6, etcd.conf.yml.sample, embed/config.go)
+// Reads the YAML file given by `--config-file`. Its keys are flag names, except that TLS settings
+// go in one section for clients and one for peers. As in etcd, each value must have the right type,
+// so a string that looks like a number needs quotes. (etcd 3.6, etcd.conf.yml.sample,
+// embed/config.go)
 import { nearestName } from '@corral/kit';
 import { parseDocument } from 'yaml';
 import { Refused } from '@corral/server-kit';
 import type { ConfigFile, Given, Flag, Program } from '@corral/server-kit';
 
-/** Keys of sections, and the flags that they stand for. */
+/** Maps each `section.key` to the flag that it sets. */
 const inSections: ReadonlyMap<string, string> = new Map([
   ...(['', 'peer-'] as const).flatMap((prefix) => {
     const section = prefix === '' ? 'client-transport-security' : 'peer-transport-security';
@@ -31,15 +32,18 @@ const otherNames = new Map([
   ['experimental-snapshot-catch-up-entries', 'experimental-snapshot-catchup-entries'],
 ]);
 
-/** Finding the nearest name is slow, and a file with more unknown settings is not meant for etcd. */
+/**
+ * Suggesting the nearest name is slow, and a file with more unknown settings than this is not an
+ * etcd config anyway.
+ */
 const hintsMax = 100;
 
-/** A list in the file, and text with commas on the command line. */
+/** Flags that are YAML lists in the file and comma-separated on the command line. */
 const lists = /^(cipher-suites|log-outputs|.*-cert-allowed-(hostname|cn))$/;
 
 /**
- * YAML 1.1 without times, as etcd's parser reads it: `yes` is true, the last of two equal keys counts, a CR ends a
- * line, and only the first document is read.
+ * Parses YAML 1.1 without time types, like etcd's parser: `yes` is true, the last of duplicate keys
+ * wins, a CR ends a line, and only the first document is read.
  */
 export function parseConfigText(text: string): unknown {
   const document = parseDocument(text.replace(/\r\n?/g, '\n'), {
@@ -55,7 +59,10 @@ export function parseConfigText(text: string): unknown {
   return document.toJS();
 }
 
-/** `content` is what the YAML of the file says; null if it is empty or has only comments. Throws Refused. */
+/**
+ * Converts the file's parsed YAML to flag values. `content` is null if the file is empty or has
+ * only comments. Throws `Refused`.
+ */
 export function readConfigFile(program: Program, path: string, content: unknown): ConfigFile {
   if (typeof content !== 'object' || Array.isArray(content)) {
     throw new Refused(1, `${path} is not a YAML mapping: write one NAME: VALUE per line`);
@@ -76,7 +83,7 @@ export function readConfigFile(program: Program, path: string, content: unknown)
       warnings.push(`${path} has an unknown setting: ${key}${hint}`);
       return;
     }
-    // A key without a value stands for the default.
+    // A key without a value keeps the default.
     if (value === null) return;
     const text = textOf(flag, value);
     if (text === undefined) throw new Refused(1, `${path}: ${key} must be ${wantedBy(flag)}`);
@@ -90,7 +97,10 @@ export function readConfigFile(program: Program, path: string, content: unknown)
   return { path, values, warnings };
 }
 
-/** As on the command line; undefined for a value of another type. */
+/**
+ * Formats a YAML value as it would appear on the command line. Returns undefined if the value has
+ * the wrong type.
+ */
 function textOf({ name, kind }: Flag, value: unknown): string | undefined {
   if (lists.test(name)) {
     const isList = Array.isArray(value) && value.every((one) => typeof one === 'string');

@@ -1,6 +1,6 @@
-// Command line and environment to one frozen configuration, or to the text and exit code that say
-// why not. Three steps: collect (flag over variable over default), convert, check. The messages are
-// those of etcd 2.3.8.
+// Turns the command line and environment into an immutable configuration, or into an error message
+// and exit code. There are three steps: collect (flags override environment variables, which
+// override defaults), convert and check. Error messages match etcd 2.3.8.
 import { parseGoBoolean } from '@corral/kit';
 import { readProxy } from '@corral/proxy/flags';
 import {
@@ -29,14 +29,14 @@ import { changedFeatures, features, readFeatures } from './features.js';
 import { etcd2, etcd2WithV3, withDefaultsOfEtcd } from './flags.js';
 import { readV3Settings } from './v3-settings.js';
 
-/** The steps below read it, one part each. */
+/** The server configuration. Its fields are declared by the `read…` functions below, one group each. */
 export type ServerConfig = Readonly<ReturnType<typeof convert>>;
 
 export type ConfigResult = FlagsResult<ServerConfig>;
 
 /**
- * The configuration, or the text and code to end with: 0 for help and version, 2 for what is no
- * flag or no value, 1 for what contradicts itself or makes no sense here.
+ * Returns the configuration, or a message and an exit code: 0 for help and version, 2 for an
+ * unknown flag or a malformed value, and 1 for conflicting or unsupported settings.
  */
 export function readConfig(
   words: readonly string[],
@@ -53,7 +53,10 @@ export function readConfig(
   });
 }
 
-/** Two flags of etcd2 decide how the others are read: `--enable-v3` adds those of etcd 3.6, `--defaults` sets defaults. */
+/**
+ * Two etcd2 flags affect how the others are parsed: `--enable-v3` adds the flags of etcd 3.6, and
+ * `--defaults` selects the default values.
+ */
 function variantOf(program: Program, words: readonly string[], environment: Environment): Program {
   if (program !== etcd2) return program;
   const said = (name: string): string => saidOf(name, etcd2WithV3, words, environment) ?? '';
@@ -61,7 +64,10 @@ function variantOf(program: Program, words: readonly string[], environment: Envi
   return said('defaults') === '3.6' ? withDefaultsOfEtcd(withApis) : withApis;
 }
 
-/** Notices about features that change nothing here. Throws Refused for unusable or conflicting ones. */
+/**
+ * Returns notices about feature gates that have no effect in Corral. Throws `Refused` for
+ * unsupported or conflicting gates.
+ */
 function judgeFeatures({ values, given }: Collected): readonly string[] {
   const text = values.get('feature-gates') ?? '';
   const asked = readFeatures(text);
@@ -88,7 +94,7 @@ function judgeFeatures({ values, given }: Collected): readonly string[] {
   });
 }
 
-/** Each step adds what it warns of. */
+/** Converts the collected values to typed settings. Some of the steps append to `warnings`. */
 function convert(program: Program, collected: Collected) {
   const settings = settingsIn(collected);
   const warnings = [...collected.warnings];
@@ -102,7 +108,7 @@ function convert(program: Program, collected: Collected) {
     ...readProcess(settings),
     limits: readLimits(settings),
     warnings,
-    /** Which variables count. */
+    /** Informational messages for the log, such as which environment variables were used. */
     notices: collected.notices,
   };
 }
@@ -112,14 +118,14 @@ function readStorage(settings: Settings, warnings: string[]) {
   return {
     dataDir: readDataDir(settings, warnings),
     walDir: optional('wal-dir'),
-    /** A backup, a data folder or a snapshot: what a new cluster begins with. */
+    /** Path of a backup, data directory or snapshot that a new cluster is seeded from. */
     initialData: optional('initial-data'),
     bumpRevision: number('bump-revision'),
     snapshotCount: number('snapshot-count'),
     maxSnapshots: number('max-snapshots'),
     maxWals: number('max-wals'),
     diskReserveBytes: number('disk-reserve'),
-    /** Counts only where there is data already. */
+    /** Only takes effect if the member already has data. */
     forceNewCluster: isOn('force-new-cluster'),
   } as const;
 }
@@ -143,21 +149,21 @@ function readClustering(settings: Settings, program: Program) {
     initialClusterState: text('initial-cluster-state') === 'existing' ? 'existing' : 'new',
     initialClusterToken: text('initial-cluster-token'),
     advertiseClientUrls: urls('advertise-client-urls'),
-    /** False when the flag was missing: with discovery its value is then worked out. */
+    /** False if the flag was not set. With discovery, the URLs are then derived automatically. */
     advertiseClientUrlsGiven: given.has('advertise-client-urls'),
     discovery: optional('discovery'),
-    /** The domain of SRV records. */
+    /** The domain in which to look up SRV records. */
     discoverySrv: optional('discovery-srv'),
-    /** Their services are called `etcd-server-NAME`. */
+    /** Suffix for the SRV service name, which becomes `etcd-server-NAME`. */
     discoverySrvName: optional('discovery-srv-name'),
     discoveryFallback: text('discovery-fallback') === 'exit' ? 'exit' : 'proxy',
     discoveryProxy: optional('discovery-proxy'),
     strictReconfigCheck: isOn('strict-reconfig-check'),
-    /** Undefined: etcd's. */
+    /** Undefined means etcd's default. */
     learnersMax: optional('max-learners') === undefined ? undefined : number('max-learners'),
-    /** Clients are served also while there is no leader. (etcd 2.3) */
+    /** Whether to serve clients even while there is no leader, as etcd 2.3 does. */
     servesAlone: program.defaults === '2.3',
-    /** Its start is complete without a quorum, too: the node's boot, and other units, wait for etcd2.service. */
+    /** Whether startup completes without a quorum. The node's boot and other units wait for etcd2.service. */
     startsAlone: program.name === 'etcd2',
   } as const;
 }
@@ -172,7 +178,7 @@ function readApis({ text, number, isOn }: Settings, program: Program) {
       .filter((origin) => origin !== ''),
     quorumRead: text('quorum-read') === 'log' ? 'log' : 'index',
     failover: text('failover') === 'etcd' ? 'etcd' : 'quick',
-    /** Events. */
+    /** The number of events kept in the watch history. */
     watchHistory: number('watch-history'),
     strictRequests: isOn('strict-requests'),
   } as const;
@@ -236,7 +242,10 @@ function checkOwnFlags({ watchHistory, removedExitCode }: ServerConfig): void {
   }
 }
 
-/** What counts, in the lines by which people look for it in etcd's log. (etcd 2.3, etcdserver/server.go) */
+/**
+ * Formats the effective settings as the lines that operators look for in etcd's log. (etcd 2.3,
+ * etcdserver/server.go)
+ */
 export function settingsOf(config: ServerConfig): readonly string[] {
   return [
     `name = ${config.name}`,

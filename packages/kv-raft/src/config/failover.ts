@@ -1,8 +1,8 @@
-// What clients see when the leader is lost.
+// Failover modes, which determine what clients see when the leader is lost.
 export const failovers = [
-  /** What those of etcd see: the outcome of lost requests stays unknown, and elections wait. */
+  /** Behave like etcd: lost requests have an unknown outcome, and an election waits for its timeout. */
   'etcd',
-  /** As little as can be: lost requests are asked again, and a leader that was killed is replaced at once. */
+  /** Minimize disruption: lost requests are retried, and a killed leader is replaced immediately. */
   'quick',
 ] as const;
 export type Failover = (typeof failovers)[number];

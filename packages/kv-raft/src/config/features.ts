@@ -1,14 +1,15 @@
-// The features of `--feature-gates`, and what becomes of each here. (etcd 3.6, server/features, pkg/featuregate)
+// The gates of `--feature-gates`, and how Corral treats each. (etcd 3.6, server/features,
+// pkg/featuregate)
 import { nearestName, parseGoBoolean } from '@corral/kit';
 
 export type Feature = {
   readonly name: string;
-  /** Where nobody says anything. */
+  /** Whether the feature is enabled by default. */
   readonly isOn: boolean;
   readonly stage: 'Alpha' | 'Beta';
-  /** The flag that etcd 3.5 has for it. */
+  /** The equivalent flag in etcd 3.5. */
   readonly formerly?: string;
-  /** As with flags. */
+  /** Why the gate has no effect in Corral. `missing` instead says why it is unsupported, as for flags. */
   readonly idle?: string;
   readonly missing?: string;
 };
@@ -74,7 +75,10 @@ export const features: readonly Feature[] = [
 
 export const featureNames = features.map(({ name }) => name).join(', ');
 
-/** `A=true,B=false`, with what the words for all of a stage bring. Throws an Error with etcd's words. */
+/**
+ * Parses `A=true,B=false`, expanding AllAlpha and AllBeta to the features of that stage. Throws an
+ * Error with etcd's message.
+ */
 export function readFeatures(text: string): ReadonlyMap<string, boolean> {
   const stages = new Map<string, boolean>();
   const single = new Map<string, boolean>();
@@ -104,7 +108,7 @@ export function readFeatures(text: string): ReadonlyMap<string, boolean> {
   return new Map([...ofStages, ...single]);
 }
 
-/** The names of those that are on. `text` gives the value of a flag, '' where nobody has said anything. */
+/** Returns the names of the enabled features. `flagValue` returns the value of a flag, or '' if it is not set. */
 export function enabledFeatures(text: (flag: string) => string): ReadonlySet<string> {
   const asked = readFeatures(text('feature-gates'));
   const isOn = ({ name, formerly, isOn: byItself }: Feature): boolean =>
@@ -112,7 +116,7 @@ export function enabledFeatures(text: (flag: string) => string): ReadonlySet<str
   return new Set(features.filter(isOn).map(({ name }) => name));
 }
 
-/** Those that are asked to be otherwise than they are by themselves. */
+/** Returns the features that `text` sets to a non-default value. */
 export function changedFeatures(text: string): readonly (Feature & { readonly value: boolean })[] {
   const asked = readFeatures(text);
   return features.flatMap((one) => {

@@ -1,5 +1,5 @@
-// The command lines of etcd 3.6 (with what 3.4 and 3.5 have besides) and of etcd 2.3.8, and what is Corral's own.
-// Each flag is described once. Help prints them in this order.
+// The command-line flags of etcd 3.6 (plus those that only 3.4 and 3.5 have), of etcd 2.3.8, and of
+// Corral itself. Each flag is defined once, and the help text lists them in this order.
 import { proxyFlags } from '@corral/proxy/flags';
 import type { Flag, FlagKind, Program } from '@corral/server-kit';
 import { failovers } from './failover.js';
@@ -41,12 +41,12 @@ function flag(
   return { name, kind, fallback, help, ...remarks };
 }
 
-/** One that 3.5 calls experimental. */
+/** Defines a flag that has the prefix `experimental-` in etcd 3.5. */
 function renamed(...[name, kind, fallback, help, remarks]: Parameters<typeof flag>): Described {
   return { ...flag(name, kind, fallback, help, remarks), formerly: `experimental-${name}` };
 }
 
-/** Such flags that change nothing here, for one reason. */
+/** Defines formerly experimental flags that have no effect in Corral, all for the same reason. */
 function idle(
   why: string,
   ...rows: readonly (readonly [string, FlagKind, string, string])[]
@@ -373,7 +373,7 @@ const monitoring = group('monitoring', [
   flag('log-package-levels', 'text', '', 'etcd 3.4 flag: log level for each package'),
 ]);
 
-/** Experimental in 3.5, and named so. */
+/** Flags that were experimental in etcd 3.5. */
 const newer = group('newer', [
   flag(
     'feature-gates',
@@ -607,7 +607,7 @@ const last = [
   ...group('version', [flag('version', 'boolean', 'false', 'print the version and exit')]),
 ];
 
-/** They come from 0.4. */
+/** Flags of etcd 0.4, which are accepted and ignored. */
 const ignored = [
   'cluster-active-size',
   'cluster-remove-delay',
@@ -648,7 +648,10 @@ export const etcd: Program = {
 const oldPeers = `${peers},http://localhost:7001`;
 const oldClients = `${clients},http://localhost:4001`;
 
-/** Where etcd 2.3 differs in a flag that etcd 3.6 has, too. These stay with `--defaults=3.6`: no CORS is safer. */
+/**
+ * How etcd 2.3 differs in flags that it shares with etcd 3.6. These overrides also apply with
+ * `--defaults=3.6`, because leaving CORS off is safer.
+ */
 const differing: Readonly<Record<string, Partial<Described>>> = {
   'listen-peer-urls': { fallback: oldPeers },
   'listen-client-urls': { fallback: oldClients },
@@ -668,7 +671,7 @@ const lenient: Readonly<Record<string, Partial<Described>>> = {
   'strict-reconfig-check': { fallback: 'false' },
 };
 
-/** Some flags that etcd 3.6 has, too, in a group of the help of etcd 2.3. */
+/** Copies the named flags of etcd 3.6 into a group of the etcd 2.3 help text, with the overrides for 2.3. */
 function shared(name: string, ...names: readonly string[]): readonly Flag[] {
   return etcd.flags
     .filter((one) => names.includes(one.name))
@@ -739,7 +742,7 @@ export const etcd2: Program = {
   flags: etcd2Flags,
   refused: ['peers', 'peers-file'],
   ignored,
-  // They come from 0.4, like those that are refused or ignored. Each takes ip:port.
+  // Like the refused and ignored flags, these come from etcd 0.4. Each takes ip:port.
   legacyAddresses: new Map([
     ['addr', 'advertise-client-urls'],
     ['bind-addr', 'listen-client-urls'],
@@ -750,7 +753,10 @@ export const etcd2: Program = {
 
 const isOfEtcd2 = new Set([...etcd2Flags.map(({ name }) => name), 'config-file']);
 
-/** One that serves the v3 API. Flags that cannot be used are as unknown to it as to etcd 2.3. */
+/**
+ * `etcd2` with the v3 API enabled. Unsupported etcd 3.6 flags are left out, so they are as unknown
+ * as in etcd 2.3.
+ */
 export const etcd2WithV3: Program = {
   ...etcd2,
   flags: [
@@ -765,7 +771,7 @@ export const etcd2WithV3: Program = {
   ],
 };
 
-/** An `etcd2` that behaves like `etcd` toward clients, and keeps its own command line. */
+/** Returns a variant of `etcd2` that behaves like `etcd` toward clients but keeps its own command line. */
 export function withDefaultsOfEtcd(program: Program): Program {
   const strict = etcd.flags.filter(({ name }) => name in lenient);
   const flags = program.flags.map((one) => strict.find(({ name }) => name === one.name) ?? one);

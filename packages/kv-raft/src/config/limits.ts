@@ -1,22 +1,22 @@
-// How much a member takes and keeps, as far as flags say so.
+// Configurable limits on the requests that a member accepts and the data that it retains.
 
-/** Events that a watch can look back on, at the least (-watch-history). */
+/** The default and minimum size of the watch history, in events (-watch-history). */
 export const historyMax = 1_000;
 
-/** Limits below etcd's own (-limit-*); 0 is none. */
+/** Request limits that are stricter than etcd's built-in ones (-limit-*). 0 means no extra limit. */
 export const noLimits = {
-  /** Request line and headers. */
+  /** Size of the request line and headers. */
   headBytes: 0,
   urlBytes: 0,
   headers: 0,
   formBytes: 0,
   valueBytes: 0,
   keyBytes: 0,
-  /** Segments of a key. */
+  /** Number of path segments in a key. */
   keyDepth: 0,
-  /** In one listing. */
+  /** Number of nodes in one directory listing. */
   nodes: 0,
-  /** Open at once on this member. */
+  /** Number of concurrent watches on this member. */
   watches: 0,
   connectionsPerAddress: 0,
 };
@@ -24,15 +24,15 @@ export type RequestLimits = Readonly<typeof noLimits>;
 
 /** Limits of the v3 API, with the defaults of etcd's flags. */
 export type V3Limits = {
-  /** Bytes of keys, values and their history (`--quota-backend-bytes`); above it only deletions go on. */
+  /** Size quota for keys, values and history (`--quota-backend-bytes`). Above it, only deletions are accepted. */
   readonly storeBytes: number;
-  /** The bytes of a request that goes into the log (`--max-request-bytes`). */
+  /** Maximum size of a request that is written to the log (`--max-request-bytes`). */
   readonly requestBytes: number;
-  /** The operations of one transaction (`--max-txn-ops`). */
+  /** Maximum number of operations in a transaction (`--max-txn-ops`). */
   readonly txnOperations: number;
-  /** How often quiet watches are told how far they are (`--watch-progress-notify-interval`). */
+  /** Interval between progress notifications on idle watches (`--watch-progress-notify-interval`). */
   readonly watchProgressMs: number;
-  /** What takes longer is counted and logged as slow (`--warning-apply-duration`). */
+  /** Requests that take longer than this are counted and logged as slow (`--warning-apply-duration`). */
   readonly slowMs: number;
 };
 
@@ -45,7 +45,7 @@ export const defaultV3Limits: V3Limits = {
 };
 
 export type AutoCompaction =
-  /** Keeps what is younger. */
+  /** Keeps the history of the last `periodMs`. */
   | { readonly mode: 'periodic'; readonly periodMs: number }
-  /** Keeps so many revisions. */
+  /** Keeps the given number of revisions. */
   | { readonly mode: 'revision'; readonly revisions: number };

@@ -1,4 +1,4 @@
-// Settings of the v3 API from the command line. A program without such flags has etcd's defaults.
+// Reads the v3 API settings from the flags. A program that lacks these flags gets etcd's defaults.
 import type { GrpcOptions } from '@corral/grpc';
 import { parseGoBoolean, parseGoDuration, parseGoInteger, parseGoUnsigned } from '@corral/kit';
 import { Refused } from '@corral/server-kit';
@@ -18,17 +18,17 @@ export type V3Settings = {
     readonly bcryptCost?: number;
     readonly webTokens?: WebTokenOptions;
   };
-  /** Serve it as JSON, too. */
+  /** Whether to serve the JSON gateway in addition to gRPC. */
   readonly gateway: boolean;
-  /** Count how long calls take, too. */
+  /** Whether to record gRPC latency histograms. */
   readonly timesCalls: boolean;
-  /** The names of those that are on. */
+  /** The names of the enabled feature gates. */
   readonly features: ReadonlySet<string>;
-  /** Undefined: the whole history is kept. */
+  /** Undefined disables automatic compaction, so all history is kept. */
   readonly compaction: AutoCompaction | undefined;
 };
 
-/** `text` gives the value of a flag, '' where there is no such flag. Throws Refused. */
+/** `flagValue` returns the value of a flag, or '' if the program has no such flag. Throws `Refused`. */
 export function readV3Settings(text: (flag: string) => string): V3Settings {
   const number = (name: string): number | undefined => parseGoUnsigned(text(name));
   const duration = (name: string): number | undefined => parseGoDuration(text(name));
@@ -45,7 +45,7 @@ export function readV3Settings(text: (flag: string) => string): V3Settings {
     streamsMax: number('max-concurrent-streams'),
     keepaliveIntervalMs: keepaliveMs === 0 ? Infinity : keepaliveMs,
     keepaliveTimeoutMs: duration('grpc-keepalive-timeout'),
-    // Without one, Go's library has its own.
+    // If the flag is unset or 0, use the default of Go's gRPC library.
     pingIntervalMinMs: duration('grpc-keepalive-min-time') || 5 * 60 * 1_000,
   };
   return {
@@ -64,11 +64,10 @@ function readAuth(number: (name: string) => number | undefined): V3Settings['aut
   if (bcryptCost !== undefined && (bcryptCost < 4 || bcryptCost > 31)) {
     throw new Refused(1, `-bcrypt-cost=${bcryptCost} is invalid: use a number from 4 to 31`);
   }
-  // As in etcd, 0 is the default.
+  // As in etcd, 0 selects the default.
   return told({ tokenSeconds: tokenSeconds === 0 ? undefined : tokenSeconds, bcryptCost });
 }
 
-/** Without what nobody has said. */
 function told<Values extends object>(
   values: Values,
 ): {
@@ -78,7 +77,7 @@ function told<Values extends object>(
   return Object.fromEntries(entries) as ReturnType<typeof told<Values>>;
 }
 
-/** Numbers are hours or revisions. (etcd 3.5, embed/etcd.go) */
+/** A plain number means hours in periodic mode and revisions in revision mode. (etcd 3.5, embed/etcd.go) */
 function readCompaction(mode: string, text: string): AutoCompaction | undefined {
   const whole = /^\+?\d+$/.test(text) ? Number(text) : undefined;
   if (text === '' || whole === 0) return undefined;

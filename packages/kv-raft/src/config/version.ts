@@ -1,10 +1,10 @@
-// The version that this server claims. Programs of the etcd 2 era parse it, so it is a plain 2.3
-// number; what Corral itself is called stands in `corral version`.
+// The etcd versions that this server reports. Clients from the etcd 2 era parse the version, so it
+// is a plain 2.3 number. Corral's own version is printed by `corral version`.
 
 export const serverVersion = '2.3.8';
-/** With the v3 API: programs decide by it what they ask for. */
+/** Reported when the v3 API is enabled. Clients use it to decide which requests to send. */
 export const v3ServerVersion = '3.6.14';
 /** The lowest major.minor of all members, with patch 0. */
 export const clusterVersion = '2.3.0';
-/** The format that etcd 3.6 would name for the keys of the v3 API. Clients and tools ask for it. */
+/** The storage version that etcd 3.6 would report for the v3 keyspace. Clients and tools query it. */
 export const storageVersion = '3.6.0';

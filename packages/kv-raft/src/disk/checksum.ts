@@ -1,8 +1,8 @@
-// CRC-32 over several pieces. zlib's own continues from a given value, but answers 0 for an empty
-// piece whose memory is nowhere; an empty piece changes nothing here.
+// Incremental CRC-32. zlib's `crc32` can continue from a previous value, but returns 0 for an empty
+// buffer with no backing memory. This wrapper leaves the checksum unchanged for empty input.
 import { crc32 } from 'node:zlib';
 
-/** The checksum of what `crc` covers followed by `bytes`; 0 stands for nothing so far. */
+/** Extends the checksum `crc` with `bytes`. Start with a `crc` of 0. */
 export function extendCrc(crc: number, bytes: Uint8Array): number {
   return bytes.length === 0 ? crc : crc32(bytes, crc);
 }

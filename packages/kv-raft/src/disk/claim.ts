@@ -1,7 +1,7 @@
-// One process per folder, also where processes do not see each other, as in two containers on one
-// volume. The claim is a link that names its holder's sign of life. A claim whose holder is gone may be
-// removed only under a claim of its own, named after that holder, so that of any number of starters
-// exactly one comes out as the next holder.
+// Ensures that only one process uses a directory, even if the processes cannot see each other, such
+// as two containers that share a volume. A claim is a symlink that points to its holder's liveness
+// marker. A dead holder's claim may only be removed while holding a second claim, named after that
+// holder, so exactly one of any number of competing processes becomes the next holder.
 import { readFileSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
@@ -16,17 +16,26 @@ export type ClaimOptions = {
   readonly pid: number;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Another process took the folder while this one stood still: it must not write any more. */
+  /**
+   * Called if another process took over the directory while this one was paused. This process must
+   * stop writing.
+   */
   readonly onLost?: ((error: DiskError) => void) | undefined;
 };
 
 export type Claim = {
-  /** Throws when the claim was lost. Looks only where that may happen. */
+  /**
+   * Throws if the claim was lost. The claim file is only checked if liveness relies on heartbeats,
+   * since otherwise the claim cannot be lost.
+   */
   confirm(): void;
   release(): void;
 };
 
-/** Claims `dir` until `release` or the end of the process; rejects with E_DATA_DIR_LOCKED. */
+/**
+ * Claims `options.dir` until `release` is called or the process exits. Rejects with
+ * E_DATA_DIR_LOCKED if another process holds it.
+ */
 export async function claimFolder(prefix: string, options: ClaimOptions): Promise<Claim> {
   const sign = await showLife(prefix, options);
   const claim = join(options.folder, `${prefix}.holder`);
@@ -40,8 +49,9 @@ export async function claimFolder(prefix: string, options: ClaimOptions): Promis
 }
 
 /**
- * A process that only its beats show counts as gone when it stood still, and finds that out here. Its clock
- * does not tell: that of a suspended machine stands still with it. So it looks each time that it is asked.
+ * A process whose liveness relies on heartbeats is considered dead if it pauses for too long, and
+ * detects that here. It cannot use its clock to notice the pause, because the clock stops too when
+ * the machine is suspended. So `confirm` checks the claim on every call.
  */
 function guard(claim: string, sign: Sign, options: ClaimOptions): Claim {
   const { folder, clock, onLost } = options;
@@ -69,14 +79,14 @@ function isOwn(claim: string, own: string): boolean {
   try {
     return holderOf(claim) === own;
   } catch {
-    // It cannot be read now, which says nothing of others.
+    // A read error does not mean that another process holds the claim.
     return true;
   }
 }
 
 /**
- * Gives back the space that a holder's sign of life takes, if that is dead: the next one needs as much.
- * Rejects with E_DATA_DIR_LOCKED while it lives.
+ * Removes the liveness marker of a dead holder, to free the disk space that the next holder's
+ * marker needs. Rejects with E_DATA_DIR_LOCKED if the holder is alive.
  */
 export async function removeDeadSign(prefix: string, options: ClaimOptions): Promise<void> {
   const holder = holderOf(join(options.folder, `${prefix}.holder`));
@@ -99,7 +109,7 @@ async function take(claim: string, own: string, options: ClaimOptions): Promise<
     const succession = join(options.folder, `${holder}.next`);
     await take(succession, own, options);
     try {
-      // Another one may have been quicker.
+      // Another process may have taken over the claim first.
       if (holderOf(claim) !== holder) continue;
       rmSync(join(options.folder, holder), { force: true });
       rmSync(claim, { force: true });
@@ -109,7 +119,10 @@ async function take(claim: string, own: string, options: ClaimOptions): Promise<
   }
 }
 
-/** False if somebody has it. A link is there at once with what it says, and takes no space. */
+/**
+ * Returns false if the claim already exists. A symlink is used because it is created atomically
+ * with its content and needs no data blocks.
+ */
 function put(claim: string, own: string): boolean {
   try {
     symlinkSync(own, claim);
@@ -118,7 +131,7 @@ function put(claim: string, own: string): boolean {
     if (systemErrorCode(error) === 'EEXIST') return false;
     if (!lacksLinks(error)) throw error;
   }
-  // A file system without links.
+  // Fall back to a regular file if the file system has no symlinks.
   try {
     writeFileSync(claim, own, { mode: 0o600, flag: 'wx' });
     return true;
@@ -128,7 +141,7 @@ function put(claim: string, own: string): boolean {
   }
 }
 
-/** The holder's sign; undefined when there is no claim. */
+/** Returns the name of the holder's liveness marker, or undefined if there is no claim. */
 function holderOf(claim: string): string | undefined {
   try {
     return basename(readlinkSync(claim));
@@ -136,6 +149,6 @@ function holderOf(claim: string): string | undefined {
     if (systemErrorCode(error) === 'ENOENT') return undefined;
     if (systemErrorCode(error) !== 'EINVAL') throw error;
   }
-  // A crash may have left it empty.
+  // The claim is a regular file, which a crash may have left empty.
   return basename(readFileSync(claim, 'utf8')) || `${basename(claim)}.unknown`;
 }

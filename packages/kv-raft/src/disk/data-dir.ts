@@ -1,5 +1,5 @@
-// A data directory from the outside: what it holds, who uses it, how a member begins in it and how
-// it starts again. The layout is etcd's: member/wal and member/snap, 0700.
+// Inspects and locks a data directory, creates a new member in it, and reopens an existing one. The
+// layout matches etcd's: member/wal and member/snap, with mode 0700.
 import { mkdirSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errorMessage, systemErrorCode } from '@corral/kit';
@@ -28,7 +28,7 @@ import {
 import { Wal } from './wal.js';
 import type { WalOptions } from './wal.js';
 
-/** `walDir`: log files elsewhere (--wal-dir); default member/wal. */
+/** A member's directories. `walDir` (--wal-dir) overrides the WAL location, which defaults to member/wal. */
 export type MemberFolders = { readonly dataDir: string; readonly walDir?: string | undefined };
 
 export type DataDirOptions = MemberFolders & {
@@ -36,35 +36,35 @@ export type DataDirOptions = MemberFolders & {
   readonly logger: Logger;
   readonly pid: number;
   readonly segmentBytes?: number;
-  /** Kept free for a full disk. */
+  /** Disk space to reserve for use when the disk is full. */
   readonly reserveBytes?: number;
   readonly maxSnapshots?: number;
   readonly maxWals?: number;
   readonly fs?: DiskFs;
   readonly metrics?: StorageMetrics | undefined;
-  /** Throws when another process holds the directory: asked before each write of the log. */
+  /** Called before each WAL write. Throws if another process now holds the directory. */
   readonly confirmHeld?: (() => void) | undefined;
 };
 
 export type DataDirContent = 'empty' | 'member' | 'proxy' | 'both';
 
 const defaultSegmentBytes = 8 * 1024 * 1024;
-/** The first segment is small: a new member serves before 8 MiB are written for the next one. */
+/** The first segment is small, so that a new member can serve requests without first preallocating 8 MiB. */
 const firstSegmentBytesMax = 256 * 1024;
 const defaultReserveBytes = 4 * 1024 * 1024;
 export const spaceLookMs = 1_000;
 const keptBehind = { entriesMax: keptEntries, bytesMax: keptBytesMax };
 
 /**
- * Versions that cannot read the log of this one name the files that they do not know before they
- * refuse it: this one says what to start.
+ * Older versions that cannot read this log format list the files that they do not recognize before
+ * they reject the directory. This file's name tells the user which version to run.
  */
 const needsName = `needs-corral-${firstWithV3}`;
 
-/** What a directory holds, by its folders; a missing directory is empty. */
+/** Classifies a data directory by its subdirectories. A missing directory counts as empty. */
 export function inspectDataDir(dataDir: string): {
   readonly content: DataDirContent;
-  /** Names that belong to neither a member nor a proxy. */
+  /** Directory entries that belong to neither a member nor a proxy. */
   readonly foreign: readonly string[];
 } {
   let names: string[] = [];
@@ -89,7 +89,7 @@ export function inspectDataDir(dataDir: string): {
   return { content, foreign };
 }
 
-/** Makes the directory (0700) and takes its lock. Throws DiskError. */
+/** Creates the directory (mode 0700) and locks it. Throws DiskError. */
 export function lockDataDir(options: DataDirOptions): { release(): void } {
   const { dataDir, logger, pid } = options;
   try {
@@ -114,8 +114,8 @@ export function lockDataDir(options: DataDirOptions): { release(): void } {
 }
 
 /**
- * Begins a new member: its log holds `bootstrap`. Built under another name and renamed, so that
- * member/ is there only when it is whole. Throws DiskError.
+ * Creates a new member on disk with the given initial log. The member is built under a temporary
+ * name and then renamed, so member/ only exists once it is complete. Throws DiskError.
  */
 export async function createMember(options: DataDirOptions, member: NewMember): Promise<void> {
   try {
@@ -129,7 +129,7 @@ export async function createMember(options: DataDirOptions, member: NewMember): 
 export type NewMember = {
   readonly identity: Identity;
   readonly hardState: HardState;
-  /** What the log begins behind. */
+  /** The snapshot that precedes the first log entry. */
   readonly snapshot?: RecoveredState['snapshot'];
   readonly entries: readonly Entry[];
 };
@@ -186,8 +186,8 @@ async function nameNeeds(fs: DiskFs, dataDir: string): Promise<void> {
 }
 
 /**
- * A log folder of its own (--wal-dir) may hold what an interrupted beginning of this very member
- * left, which is removed; a log that has lived is somebody's and stays.
+ * A separate WAL directory (--wal-dir) may contain leftovers from an interrupted creation of this
+ * same member, which are removed. Any other log is left intact and rejected with E_WAL_FOREIGN.
  */
 async function refuseOtherLog(fs: DiskFs, folder: string, member: NewMember): Promise<void> {
   const segments = (await fs.list(folder)).filter((name) => parseSegmentName(name) !== undefined);
@@ -209,7 +209,10 @@ async function refuseOtherLog(fs: DiskFs, folder: string, member: NewMember): Pr
   for (const name of segments) await fs.remove(join(folder, name));
 }
 
-/** Opens a member's directory: everything that was acknowledged, or a DiskError that says why not. */
+/**
+ * Opens a member's directory and recovers everything that was acknowledged. Rejects with DiskError
+ * if that is not possible.
+ */
 export async function openMember(
   options: DataDirOptions,
   release: () => void,
@@ -223,7 +226,7 @@ export async function openMember(
       if (error instanceof DiskError) throw error;
       if (!lacksSpace(error)) throw accessError('read', dataDir, error);
     }
-    // A start writes, too.
+    // Startup also writes to disk, so free the reserved space and retry.
     if (await reserve.release()) continue;
     if (!isTold)
       logger.warn('disk is full: the member will start when space is available', { dataDir });
@@ -244,10 +247,12 @@ async function openFiles(
   const { replay, snapshot, entries } = await readFiles(fs, { folder, snapFolder }, logger);
   const { identity, tail, hardState, markers, segments } = replay;
   const base = snapshot?.meta.index ?? 0;
-  // A former life may have been killed before it came to this: what has no durable name is lost.
+  // The previous process may have been killed before it synced these directories, and a file
+  // without a durable directory entry can be lost.
   const named = [folder, dirname(folder), memberFolder, dataDir, dirname(dataDir)];
   for (const one of new Set(named)) await fs.syncDirectory(one);
-  // Last, since a start that lacks space is tried again, and opens it again.
+  // Open the segment last. A startup that runs out of space is retried, and would open it a second
+  // time.
   const lastSegment = await openLastSegment(fs, folder, replay);
   let storage: FileStorage | undefined = undefined;
   const wal = new Wal({
@@ -294,7 +299,7 @@ async function openFiles(
   return { recovered, storage };
 }
 
-/** The log and the snapshot that it goes on from, without what a crash left of either. */
+/** Reads the log and the snapshot that it continues from, and cleans up any partial writes left by a crash. */
 async function readFiles(
   fs: DiskFs,
   { folder, snapFolder }: { readonly folder: string; readonly snapFolder: string },
@@ -306,21 +311,23 @@ async function readFiles(
   await removeUnfinished(fs, snapFolder);
   let snapshot = await newestSnapshot(fs, snapFolder, replay, logger);
   if ((snapshot?.meta.index ?? 0) < newestIndex) {
-    // It is of no use. One before it needs more of the log.
+    // The newest snapshot is unusable, and an older one needs more of the log.
     replay = await replayLog(fs, folder);
     snapshot = await newestSnapshot(fs, snapFolder, replay, logger);
   }
   if (snapshot === undefined && replay.entries.baseIndex > 0)
     throw snapshotMissing(folder, snapFolder, replay);
-  // All that the segments hold is more than a member needs: what stays is what it would have kept itself.
+  // The segments hold more entries than the member needs. Keep only those that it would have
+  // retained in memory.
   const entries = replay.entries.after(snapshot?.meta.index ?? 0, keptBehind);
   return { replay, snapshot, entries };
 }
 
 /**
- * Makes the last record durable before anybody relies on it. A former life may have died between
- * its write and its sync, or of a failing sync, after which the system shows bytes that the disk
- * lacks and a second sync says yes at once: only writing them again makes that sync mean something.
+ * Opens the last segment and makes its last record durable before anything relies on it. The
+ * previous process may have died between the write and the sync, or because the sync failed. After
+ * a failed sync, the page cache has bytes that the disk lacks and a second sync succeeds without
+ * writing them, so the record must be written again.
  */
 async function openLastSegment(
   fs: DiskFs,
@@ -334,7 +341,7 @@ async function openLastSegment(
       await file.readAt(offset - lastRecordOffset, lastRecordOffset),
       lastRecordOffset,
     );
-    // What was copied here just now may not be on the disk either.
+    // If the directory was just copied here, the rest of the file may not be on disk either.
     await file.sync();
     return { file, fileBytes: await file.size() };
   } catch (error) {
@@ -343,7 +350,7 @@ async function openLastSegment(
   }
 }
 
-/** What a crash left of snapshots that were being written or received. */
+/** Removes the temporary files of snapshots that were being written or received during a crash. */
 async function removeUnfinished(fs: DiskFs, folder: string): Promise<void> {
   for (const name of await fs.list(folder)) {
     if (name.endsWith('.tmp')) await fs.remove(join(folder, name));
@@ -360,7 +367,7 @@ function snapshotMissing(folder: string, snapFolder: string, replay: Replay): Di
   );
 }
 
-/** Keeps a copy of the torn bytes, then clears them: a crash in mid-write is no damage. */
+/** Backs up the segment, then zeroes its torn tail. A crash in the middle of a write is not corruption. */
 async function clearTornTail(
   fs: DiskFs,
   torn: NonNullable<Replay['torn']>,
@@ -370,7 +377,7 @@ async function clearTornTail(
   await fs.copy(path, `${path}.broken`);
   const file = await fs.open(path, 'existing');
   try {
-    // The sync of the last record makes this durable, too.
+    // The later sync in `openLastSegment` makes this write durable.
     await file.writeAt(Buffer.alloc(bytes), offset);
   } finally {
     await file.close();
@@ -383,13 +390,13 @@ async function clearTornTail(
   });
 }
 
-/** What the newest snapshot stands for, if it turns out to be whole. */
+/** Returns the highest index among the snapshot file names, without verifying the files. */
 async function newestNamed(fs: DiskFs, folder: string): Promise<number> {
   const indexes = (await fs.list(folder)).map((name) => parseSnapshotName(name)?.index ?? 0);
   return Math.max(0, ...indexes);
 }
 
-/** The newest snapshot that took effect, is whole, and is followed by a gapless log. */
+/** Loads the newest snapshot that is recorded in the WAL, is intact, and is followed by the log without a gap. */
 export async function newestSnapshot(
   fs: ReadingFs,
   folder: string,
@@ -399,7 +406,7 @@ export async function newestSnapshot(
   const { baseIndex } = replay.entries;
   const usable = replay.markers.filter(({ index }) => index >= baseIndex);
   const marked = new Set(usable.map(snapshotName));
-  // Their names have the order of their terms and indexes.
+  // Snapshot file names sort by term and index.
   const found = (await fs.list(folder))
     .filter((name) => marked.has(name))
     .sort()
@@ -421,7 +428,7 @@ export async function newestSnapshot(
   return undefined;
 }
 
-/** Checks the whole of a snapshot. */
+/** Verifies an entire snapshot file, and returns a snapshot that reads its chunks lazily. */
 async function readWhole(
   fs: ReadingFs,
   path: string,
@@ -441,7 +448,8 @@ async function readWhole(
   }
   if (meta === undefined) return undefined;
   const chunks = {
-    // Read again when the state is made of them: a large one is not in memory twice.
+    // Chunks are read again when the state is restored, so that a large snapshot is never in memory
+    // twice.
     *[Symbol.iterator]() {
       for (const { length, position } of places) yield fs.readNow(path, length, position);
     },

@@ -1,8 +1,8 @@
-// One process per data directory, as far as processes see each other; claim.ts holds where they do not.
-// Older versions know this lock alone. It is a file with the holder's pid, its start time and the
-// machine's boot id, put in place by link(2), which either makes it whole or fails. A lock whose
-// holder is gone is taken over; the takeover itself is guarded by a second link, so that two
-// processes cannot both win it.
+// Ensures that only one process uses a data directory, among processes that can see each other.
+// claim.ts covers the other cases, but older versions only know this lock. The lock is a file with
+// the holder's PID, its start time and the machine's boot ID, created atomically with link(2). A
+// dead holder's lock is taken over under the guard of a second link, so that two processes cannot
+// both win.
 import { constants, copyFileSync, linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
@@ -17,7 +17,7 @@ type Holder = {
   readonly bootId: string;
 };
 
-/** Takes the lock or throws DiskError E_DATA_DIR_LOCKED naming the holder. */
+/** Acquires the lock, or throws DiskError (E_DATA_DIR_LOCKED) naming the holder. */
 export function lockDirectory(folder: string, pid: number): { release(): void } {
   const path = join(folder, lockName);
   const own = join(folder, `${lockName}.${pid}`);
@@ -42,7 +42,8 @@ export function lockDirectory(folder: string, pid: number): { release(): void } 
     return releaser(path, self);
   } catch (error) {
     if (!lacksSpace(error)) throw error;
-    // A member has to come up on a full disk: it is not seen here then, but respects who is.
+    // A member must be able to start on a full disk. It then runs without a lock file, but still
+    // respects a live holder.
     refuseLiving(folder, path);
     return releaser(path, self);
   } finally {
@@ -53,13 +54,13 @@ export function lockDirectory(folder: string, pid: number): { release(): void } 
 function releaser(path: string, self: Holder): { release(): void } {
   return {
     release() {
-      // The same process id may be somebody else's in another container.
+      // Compare all fields, because a process in another container may have the same PID.
       if (JSON.stringify(readHolder(path)) === JSON.stringify(self)) rmSync(path, { force: true });
     },
   };
 }
 
-/** False if somebody has it. */
+/** Returns false if `to` already exists. */
 function tryLink(from: string, to: string): boolean {
   try {
     linkOrCopy(from, to);
@@ -75,7 +76,8 @@ function linkOrCopy(from: string, to: string): void {
     linkSync(from, to);
   } catch (error) {
     if (!lacksLinks(error)) throw error;
-    // It has the name before it is whole, which is the next best thing.
+    // Without hard links, copying is the best fallback, although the file appears before its
+    // content is complete.
     copyFileSync(from, to, constants.COPYFILE_EXCL);
   }
 }
@@ -97,14 +99,14 @@ function describeProcess(pid: number): Holder {
   return { pid, startTime: startTimeOf(pid), bootId: bootId() };
 }
 
-/** The same process, not another one that got its number. */
+/** Whether the holder is still running. The start time and boot ID guard against PID reuse. */
 function isAlive(holder: Holder): boolean {
   if (holder.bootId !== bootId()) return false;
   const startTime = startTimeOf(holder.pid);
   return startTime !== undefined && startTime === holder.startTime;
 }
 
-/** Field 22 of /proc/PID/stat; undefined when there is no such process or it is a zombie. */
+/** Returns field 22 of /proc/PID/stat, or undefined if the process does not exist or is a zombie. */
 function startTimeOf(pid: number): string | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');

@@ -1,9 +1,9 @@
-// The few file operations that the log and the snapshots need, as a seam: the real one below is
-// node:fs; tests hand in one that loses unsynced writes, tears sectors and runs out of space.
+// The file system interface used by the WAL and snapshots. `realDiskFs` wraps node:fs. Tests inject
+// a fake that loses unsynced writes, tears sectors and runs out of space.
 import { closeSync, constants, promises as fs, openSync, readSync, write } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 
-/** An open file. Positions are explicit; a short write is an error. */
+/** An open file. All reads and writes are positional, and a write that cannot be completed is an error. */
 export interface DiskFile {
   writeAt(bytes: Uint8Array, position: number): Promise<void>;
   readAt(length: number, position: number): Promise<Buffer>;
@@ -14,22 +14,25 @@ export interface DiskFile {
 }
 
 /**
- * `create` makes a new file (0600) and fails if it exists. `durable` opens one that exists so that each
- * write is on the disk when it resolves, as with a sync behind it.
+ * `create` creates a new file (mode 0600) and fails if it exists. `durable` opens an existing file
+ * so that each write is on disk when it resolves, as if followed by a sync.
  */
 export type Opening = 'create' | 'existing' | 'durable';
 
-/** A whole file, and its length without the zeros at its end: a segment of the log is mostly that. */
+/**
+ * A file's contents. `used` is the length without trailing zeros, which make up most of a
+ * preallocated WAL segment.
+ */
 export type FileContent = { readonly bytes: Buffer; readonly used: number };
 
-/** The calls that it takes to read the files of a member. */
+/** The operations needed to read a member's files. */
 export interface ReadingFs {
   open(path: string, how: 'existing'): Promise<Pick<DiskFile, 'readAt' | 'close'>>;
   readFile(path: string): Promise<FileContent>;
-  /** A part of a file, for who cannot wait. */
+  /** Reads a byte range of a file synchronously. */
   readNow(path: string, length: number, position: number): Buffer;
   list(path: string): Promise<string[]>;
-  /** A damaged file gets another name. */
+  /** Readers use this to move a corrupt file aside. */
   rename(from: string, to: string): Promise<void>;
 }
 
@@ -45,8 +48,8 @@ export interface DiskFs extends ReadingFs {
 }
 
 /**
- * With O_DSYNC a save is one task for the thread pool instead of two. Each costs two wake-ups, which is
- * much of a small save where the disk is quick.
+ * With O_DSYNC, a save is one thread pool task instead of two (write and sync). Each task costs two
+ * wakeups, which is a large share of a small save on a fast disk.
  */
 const flagsOf = {
   create: 'wx+',
@@ -75,10 +78,11 @@ export const realDiskFs: DiskFs = {
     try {
       const { size } = await handle.stat();
       const end = await withoutZeros(handle, size);
-      // The system gives memory for the zeros behind that only to who looks at them.
+      // The OS only allocates memory for the trailing zeros if they are accessed.
       const bytes = Buffer.alloc(size);
       let at = 0;
-      // One read for a whole file, where Node's own `readFile` waits for a thread every 512 KiB.
+      // Read the file in one call if possible. Node's `readFile` makes a thread pool round trip
+      // every 512 KiB.
       for (let read = -1; read !== 0 && at < end; at += read) {
         read = (await handle.read(bytes, at, end - at, at)).bytesRead;
       }
@@ -118,14 +122,13 @@ export const realDiskFs: DiskFs = {
     ),
 };
 
-/** Behind `end` there are only zeros. */
+/** The caller guarantees that `bytes` contains only zeros after `end`. */
 export function contentOf(bytes: Buffer, end = bytes.length): FileContent {
   return { bytes, used: lastNonZero(bytes.subarray(0, end)) };
 }
 
 const zeros = Buffer.alloc(4096);
 
-/** How many bytes there are up to the last one that is not zero. */
 function lastNonZero(bytes: Buffer): number {
   let end = bytes.length;
   while (end >= zeros.length && zeros.equals(bytes.subarray(end - zeros.length, end))) {
@@ -135,7 +138,7 @@ function lastNonZero(bytes: Buffer): number {
   return end;
 }
 
-/** A length behind which a file has only zeros. */
+/** Returns an offset after which the file contains only zeros. */
 async function withoutZeros(handle: FileHandle, size: number): Promise<number> {
   const piece = Buffer.allocUnsafeSlow(Math.min(size, pieceBytes));
   let end = size;

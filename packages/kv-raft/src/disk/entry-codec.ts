@@ -1,14 +1,15 @@
-// The bytes of log entries. One block serves the write-ahead log and every peer: a batch is encoded
-// once, and the same Buffer is written and sent. A follower writes the block it received unchanged.
+// Encodes log entries. The WAL and all peers share one block format, so a batch is encoded once and
+// the same Buffer is both written and sent. A follower writes the block it received unchanged.
 //
-//   block   u32 count · u64 first index · entry[count]          (all integers big endian)
+//   block   u32 count · u64 first index · entry[count]     (all integers big endian)
 //   entry   u8 kind · u64 term · u32 length · data[length]
 //   kind    0 empty · 1 command · 2 membership (data = change)
-//   change  u8 kind (0 add, 1 remove, 2 update, 3 add a learner) · u8 length · node id (ASCII) · context (the rest)
+//   change  u8 kind (0 add, 1 remove, 2 update, 3 add a learner) · u8 length ·
+//           node ID (ASCII) · context (the rest)
 import type { Entry, MembershipChange, NodeId } from '@corral/raft';
 import { CodedError } from '@corral/kit';
 
-/** Bytes that are no block of entries. */
+/** The bytes are not a valid block of entries. */
 export class EntryCodecError extends CodedError<'E_ENTRY_BLOCK'> {}
 
 const blockHeadBytes = 12;
@@ -22,18 +23,18 @@ type Cached = {
   readonly last: Entry | undefined;
   readonly block: Buffer;
 };
-/** Blocks by their first entries, whose data are views into them. */
+/** Blocks whose entries are views into the block, keyed by their first entry. */
 const received = new WeakMap<Entry, Cached>();
 /**
- * Blocks that were made here have the data of their entries a second time: only the newest stay, for the disk
- * and the peers.
+ * A locally encoded block duplicates the data of its entries, so only the two newest generations
+ * are cached for the disk and the peers to reuse.
  */
 let made = new WeakMap<Entry, Cached>();
 let madeBefore = made;
 let madeBytes = 0;
 const madeBytesMax = 4 * 1024 * 1024;
 
-/** The block of `entries` (contiguous, at least one). Not made anew for the next who asks. */
+/** Encodes `entries` (contiguous, at least one) as a block. The result is cached for the next caller. */
 export function encodeEntries(entries: readonly Entry[]): Buffer {
   const first = entries[0];
   const last = entries.at(-1);
@@ -55,14 +56,14 @@ export function encodeEntries(entries: readonly Entry[]): Buffer {
   return block;
 }
 
-/** Remembers that `block` is the encoding of `entries` (bytes received from a peer). */
+/** Caches `block`, such as one received from a peer, as the encoding of `entries`. */
 export function rememberBlock(entries: readonly Entry[], block: Buffer): void {
   const first = entries[0];
   if (first === undefined) return;
   received.set(first, { count: entries.length, last: entries.at(-1), block });
 }
 
-/** The entries of a block. Their data are views into `block`, which must not be reused. */
+/** Decodes a block. The entries' data are views into `block`, so the caller must not reuse it. */
 export function decodeEntries(block: Buffer): Entry[] {
   const entries: Entry[] = [];
   walk(block, (index, term, kind, begin, end) => {
@@ -71,14 +72,14 @@ export function decodeEntries(block: Buffer): Entry[] {
   return entries;
 }
 
-/** Where the entries of a block stand in the log. The block is checked, but no entry is made. */
+/** Returns the range of log indexes in a block. Validates the block without creating entries. */
 export function placeOf(block: Buffer): { readonly firstIndex: number; readonly count: number } {
   return walk(block, (_index, _term, kind, begin, end) => {
     if (kind === 'membership') decodeChange(block.subarray(begin, end));
   });
 }
 
-/** Tells `visit` of each entry, with the place of its data in the block. */
+/** Calls `visit` for each entry, with the start and end offsets of its data in the block. */
 function walk(
   block: Buffer,
   visit: (index: number, term: number, kind: Entry['kind'], begin: number, end: number) => void,
@@ -110,7 +111,7 @@ export function readUint64(bytes: Buffer, offset: number): number {
   return value;
 }
 
-/** Writes a safe integer as an unsigned 64-bit integer; gives the offset behind it. */
+/** Writes a safe integer as an unsigned 64-bit integer, and returns the offset after it. */
 export function writeUint64(bytes: Buffer, value: number, offset: number): number {
   bytes.writeUInt32BE(Math.floor(value / 4_294_967_296), offset);
   return bytes.writeUInt32BE(value % 4_294_967_296, offset + 4);

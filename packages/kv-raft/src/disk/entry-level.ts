@@ -1,20 +1,21 @@
-// How much a member has to understand to go on with what a log or a snapshot holds.
+// Determines which format level a member must support to read a log or snapshot.
 import type { Entry, SnapshotMeta } from '@corral/raft';
 import { isOfV3 } from './request-codec.js';
 
 /**
- * The kinds of log entries that a member understands: those of the v2 API, or of the v3 API too, or also
- * those that add learners. Numbers are part of the formats on the disk and between members.
+ * The kinds of log entries that a member understands. Each level includes the previous one: v2
+ * commands, then v3 commands, then changes that add learners. These numbers are part of the disk
+ * and peer protocol formats.
  */
 export const entryLevel = { v2: 1, v3: 2, learners: 3 } as const;
 
-/** The first Corral that reads data of the v3 API. */
+/** The first Corral version that can read v3 data. */
 export const firstWithV3 = '0.2.0';
 
-/** For messages: what a member of a cluster with data of the v3 API has to be. */
+/** For error messages: the program that a member must run if its cluster has v3 data. */
 export const startWithV3 = `etcd or etcd2 --enable-v3 of Corral ${firstWithV3} or later`;
 
-/** That of a member with or without a machine of the v3 API. */
+/** Returns the level that a member supports, depending on whether it has a v3 state machine. */
 export function levelWith(v3: object | undefined): number {
   return v3 === undefined ? entryLevel.v2 : entryLevel.learners;
 }
@@ -28,7 +29,7 @@ export function levelOfEntries(entries: readonly Entry[]): number {
   return level;
 }
 
-/** `hasV3`: the state in the snapshot has a section of the v3 API. */
+/** `hasV3` is true if the snapshot's state has a v3 section. */
 export function levelOfSnapshot({ learners }: SnapshotMeta, hasV3: boolean): number {
   if (learners !== undefined) return entryLevel.learners;
   return hasV3 ? entryLevel.v3 : entryLevel.v2;

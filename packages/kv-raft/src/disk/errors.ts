@@ -1,24 +1,27 @@
-// What can be wrong with a data directory. Damage and misuse are told apart from a failing disk:
-// the first are found at start, the second ends the process at once.
+// Data directory errors. Corruption and misuse (`DiskError`) are detected at startup. A failing
+// disk (`StorageFailure`) terminates the process immediately.
 import { CodedError, errorMessage, systemErrorCode } from '@corral/kit';
 
 export type DiskErrorCode =
   /** Another process uses the directory. */
   | 'E_DATA_DIR_LOCKED'
-  /** It cannot be read or written (path and errno in the text). */
+  /** The directory cannot be read or written. The message includes the path and errno. */
   | 'E_DATA_DIR_ACCESS'
-  /** Files of another member or cluster. */
+  /** The files belong to another member or cluster. */
   | 'E_WAL_FOREIGN'
-  /** Written by a newer format. */
+  /** The log was written in a newer format. */
   | 'E_WAL_VERSION'
-  /** Damage before the tail, or a hole: acknowledged entries may be gone. */
+  /** The log has a gap or is corrupt before its tail, so acknowledged entries may be lost. */
   | 'E_WAL_DAMAGED'
-  /** No valid snapshot though the log does not start at its beginning. */
+  /** The log does not start at the first entry, and no valid snapshot covers the earlier ones. */
   | 'E_SNAPSHOT_MISSING';
 
 export class DiskError extends CodedError<DiskErrorCode> {}
 
-/** The way out for a member whose files cannot be used, behind a subject such as "Remove this member". */
+/**
+ * Recovery advice for a member whose files are unusable. Completes a sentence that starts with
+ * "Remove this member".
+ */
 export const beginAnew =
   'from the cluster, delete its data directory, and add it again. Copy the directory ' +
   'first: it may contain data that no other member has';
@@ -50,21 +53,21 @@ export function takenOverError(folder: string): DiskError {
   );
 }
 
-/** There is no room on the disk, or the owner of the files may use no more of it. */
+/** Whether `error` means that the disk is full or the owner's quota is exceeded. */
 export function lacksSpace(error: unknown): boolean {
   return ['ENOSPC', 'EDQUOT', 'E_NO_SPACE'].includes(systemErrorCode(error) ?? '');
 }
 
-/** The file system has no links of this kind. */
+/** Whether `error` means that the file system does not support this kind of link. */
 export function lacksLinks(error: unknown): boolean {
   return ['EPERM', 'ENOTSUP', 'ENOSYS'].includes(systemErrorCode(error) ?? '');
 }
 
 /**
- * A write or sync failed. What is on the disk is unknown from here on (a second sync may claim
- * success for data that is gone), so nothing is tried again: the process ends and starts from disk.
+ * A write or sync failed, so the state on disk is unknown (a second sync may report success for
+ * lost data). Nothing is retried. The process exits and recovers from disk at its next start.
  */
 export class StorageFailure extends CodedError<'E_STORAGE_FAILED'> {}
 
-/** There is no space left for a snapshot; nothing was lost. */
+/** There is not enough disk space for a snapshot. No data was lost. */
 export class NoSpaceError extends CodedError<'E_NO_SPACE'> {}

@@ -1,4 +1,5 @@
-// The storage seam over files: the log, the snapshots beside it, and what of both may go.
+// Implements `Storage` on top of the WAL and snapshot files, and purges the files that are no
+// longer needed.
 import { join } from 'node:path';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import type { SnapshotMeta } from '@corral/raft';
@@ -30,17 +31,17 @@ export type FileStorageOptions = {
   readonly identity: Identity;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Files kept; 0 = all. */
+  /** The number of files to keep. 0 keeps all of them. */
   readonly maxSnapshots: number;
   readonly maxWals: number;
-  /** Snapshots that took effect according to the log. */
+  /** The committed snapshots, as recorded in the WAL. */
   readonly markers: readonly Marker[];
   readonly reserve: Reserve;
   readonly release: () => void;
   readonly metrics?: StorageMetrics | undefined;
 };
 
-/** At least two snapshots stay: if the newest turns out to be damaged, the one before serves. */
+/** Always keep two snapshots, so that there is a fallback if the newest one is corrupt. */
 const snapshotsMin = 2;
 const spaceLookMs = 1_000;
 
@@ -49,9 +50,9 @@ export class FileStorage implements Storage {
   readonly #timer: Timer;
   readonly #listeners: ((state: 'full' | 'ok') => void)[] = [];
   readonly #failureListeners: ((error: unknown) => void)[] = [];
-  /** Names of the snapshots that took effect: only these count as something to fall back on. */
+  /** File names of the committed snapshots. Only these can serve as a fallback. */
   readonly #marked: Set<string>;
-  /** By name: the level that a reader needs for each snapshot that was written in this life. */
+  /** The format level needed to read each snapshot that this process wrote, by file name. */
   readonly #levels = new Map<string, number>();
   #space: 'full' | 'ok' = 'ok';
   #filling: Promise<unknown> | undefined;
@@ -124,20 +125,20 @@ export class FileStorage implements Storage {
     if (this.#failure !== undefined) listener(this.#failure);
   }
 
-  /** The log cannot go on. */
+  /** Called by the WAL when it fails permanently. */
   reportFailure(error: unknown): void {
     this.#failure = error;
     for (const listener of this.#failureListeners) listener(error);
   }
 
-  /** The log found that there is no space for its next segment, or that there is again. */
+  /** Called by the WAL when it runs out of space for its next segment, and when space is available again. */
   reportSpace(state: 'full' | 'ok'): void {
     this.#space = state;
     for (const listener of this.#listeners) listener(state);
     if (state === 'ok') this.#fillReserve();
   }
 
-  /** In the background: a member serves before its reserve is there. */
+  /** Fills the reserve in the background, so the member can serve before the reserve exists. */
   #fillReserve(): void {
     this.#filling = this.#options.reserve.fill();
   }
@@ -155,8 +156,9 @@ export class FileStorage implements Storage {
   }
 
   /**
-   * Removes snapshots that are not needed any more, and segments whose entries a snapshot covers
-   * that could be fallen back on. Files without a marker (received, then not needed) never count.
+   * Removes obsolete snapshots, and the segments whose entries are covered by the fallback
+   * snapshot. Snapshot files without a WAL marker (received but never installed) do not count as
+   * fallbacks.
    */
   async #purge(): Promise<void> {
     const { fs, snapFolder, maxSnapshots, maxWals, wal, logger } = this.#options;

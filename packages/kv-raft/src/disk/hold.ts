@@ -1,5 +1,5 @@
-// Who may work in a data directory: one process at a time. A claim tells that to every process, in
-// whatever container it is; beside it lies the lock that older versions know, by process ids.
+// Gives one process at a time exclusive use of a data directory. It takes both a claim, which is
+// visible across containers, and the PID-based lock that older versions know.
 import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { claimFolder, removeDeadSign } from './claim.js';
@@ -14,8 +14,8 @@ import { Reserve } from './reserve.js';
 type OnLost = (error: DiskError) => void;
 
 /**
- * Makes the directory (0700) and holds it, and its log folder where that lies elsewhere. Rejects with
- * DiskError. `onLost` is told when another process has taken it over.
+ * Creates the data directory (mode 0700) and locks it, along with a separate WAL directory if there
+ * is one. Rejects with DiskError. `onLost` is called if another process takes over the lock.
  */
 export async function holdDataDir(options: DataDirOptions, onLost?: OnLost): Promise<Claim> {
   const { dataDir, clock, logger } = options;
@@ -23,7 +23,8 @@ export async function holdDataDir(options: DataDirOptions, onLost?: OnLost): Pro
     try {
       return await holdFolders(options, onLost);
     } catch (error) {
-      // A member that is there comes up when it can; a new one, or a copy, is refused.
+      // On a full disk, an existing member waits for space. Creating a new member or a backup fails
+      // instead.
       const isFull = error instanceof DiskError && lacksSpace(error.cause);
       if (!isFull || inspectDataDir(dataDir).content !== 'member') throw error;
     }
@@ -34,7 +35,10 @@ export async function holdDataDir(options: DataDirOptions, onLost?: OnLost): Pro
   }
 }
 
-/** Claims take next to no space, but a file each; false when there was nothing to give up. */
+/**
+ * Frees space for the claims, which are tiny but need an inode each. Returns false if there was no
+ * reserve to release.
+ */
 async function makeRoom(options: DataDirOptions): Promise<boolean> {
   const { dataDir, walDir = dataDir, fs = realDiskFs } = options;
   for (const folder of new Set([dataDir, walDir])) {
@@ -70,7 +74,7 @@ async function holdFolders(options: DataDirOptions, onLost?: OnLost): Promise<Cl
   return { confirm, release };
 }
 
-/** Says which one it is, whatever path leads to it. */
+/** Creates the directory and returns its device and inode numbers, which identify it regardless of the path. */
 function makeFolder(folder: string): string {
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });

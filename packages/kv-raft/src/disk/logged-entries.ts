@@ -1,5 +1,6 @@
-// The entries that a log holds, as the blocks in which they were written. A member that starts needs the
-// last few thousand of several hundred thousand: only those are made into entries.
+// Holds the entries of a replayed log as the encoded blocks in which they were written. A starting
+// member needs only the last few thousand of several hundred thousand entries, so only those are
+// decoded.
 import type { Entry } from '@corral/raft';
 import { decodeEntries, placeOf, rememberBlock } from './entry-codec.js';
 
@@ -24,14 +25,14 @@ export class LoggedEntries {
     return this.#last;
   }
 
-  /** A snapshot took the place of everything up to `index`, and of what came behind it. */
+  /** Discards all entries because a snapshot at `index` replaced the log. */
   restart(index: number): void {
     this.#base = index;
     this.#last = index;
     this.#runs = [];
   }
 
-  /** Adds a block; it replaces what the log held from its first index on. Throws when it leaves a gap. */
+  /** Appends a block, replacing any entries from its first index on. Throws if that would leave a gap. */
   add(block: Buffer): void {
     const { firstIndex, count } = placeOf(block);
     if (firstIndex > this.#last + 1) {
@@ -43,11 +44,11 @@ export class LoggedEntries {
       this.#runs.pop();
     }
     this.#runs.push({ firstIndex, count, block });
-    // A conflict may reach below the first segment that is still there; a snapshot covers that.
+    // A conflicting append may reach below the oldest remaining segment. A snapshot covers that range.
     this.#last = Math.max(this.#base, firstIndex + count - 1);
   }
 
-  /** Those behind `index`, and of those before it the newest ones within both limits. */
+  /** Returns all entries after `index`, preceded by as many earlier entries as fit within both limits. */
   after(index: number, { entriesMax, bytesMax } = { entriesMax: 0, bytesMax: 0 }): Entry[] {
     const first = Math.max(index - entriesMax, this.#base) + 1;
     const needed: Run[] = [];
@@ -68,7 +69,10 @@ export class LoggedEntries {
   }
 }
 
-/** A view keeps its whole segment in memory: blocks are copied out of those that they fill by less than half. */
+/**
+ * A Buffer view keeps its entire segment in memory. The returned function copies a block out of its
+ * segment if `blocks` use less than half of that segment.
+ */
 function withoutWaste(blocks: readonly Buffer[]): (block: Buffer) => Buffer {
   const used = new Map<ArrayBufferLike, number>();
   for (const { buffer, length } of blocks) used.set(buffer, (used.get(buffer) ?? 0) + length);

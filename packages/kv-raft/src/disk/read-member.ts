@@ -1,4 +1,4 @@
-// Reads all that is in the folder of a member, and changes nothing: the member may run.
+// Reads a member's data directory without modifying it, so the member may be running.
 import { join } from 'node:path';
 import { errorMessage, systemErrorCode } from '@corral/kit';
 import type { Logger } from '@corral/kit';
@@ -10,10 +10,10 @@ import { DiskError } from './errors.js';
 import { replayLog } from './replay.js';
 import type { RecoveredState } from './storage.js';
 
-/** A running member may drop a file or be in the middle of a write while it is read. */
+/** A running member may delete a file or be in the middle of a write, so failed reads are retried. */
 const attemptsMax = 3;
 
-/** All that is in the folder of a member, which may run. Rejects with DiskError. */
+/** Returns the hard state, snapshot and log entries of a possibly running member. Rejects with DiskError. */
 export async function readMember(
   { from, fs = realDiskFs }: { readonly from: MemberFolders; readonly fs?: DiskFs | undefined },
   logger: Logger,
@@ -50,9 +50,9 @@ export async function readMember(
   }
 }
 
-/** The same files; what a start would mend stays as it is. */
+/** Wraps `fs` so that the repairs made during a normal startup have no effect. */
 function readOnly(fs: DiskFs): ReadingFs {
-  // The member may remove a file behind its check.
+  // Keep the snapshot in memory, because the member may delete the file after it has been verified.
   let opened: Buffer = Buffer.alloc(0);
   return {
     async open(path) {
@@ -66,7 +66,7 @@ function readOnly(fs: DiskFs): ReadingFs {
     readFile: (path) => fs.readFile(path),
     readNow: (_path, length, at) => opened.subarray(at, at + length),
     list: (path) => fs.list(path),
-    // A damaged snapshot is passed over without its new name.
+    // A corrupt snapshot is skipped without being renamed.
     rename: () => Promise.resolve(),
   };
 }

@@ -1,6 +1,6 @@
-// Records of the log: bytes in, bytes out. The layout is in FORMAT.md. A record carries the
-// checksum of the one before it, so none can be moved, dropped, or taken from another file; and it
-// can be recognised on its own, which tells a torn tail from damage in the middle.
+// Encodes and decodes WAL records. The layout is in FORMAT.md. Each record includes the checksum of
+// the previous one, so a moved, dropped or foreign record is detected. Each record can also be
+// validated on its own, which distinguishes a torn tail from corruption in the middle of the log.
 import { crc32 } from 'node:zlib';
 import type { Entry, HardState, SnapshotMeta } from '@corral/raft';
 import { encodeEntries, readUint64, writeUint64 } from './entry-codec.js';
@@ -17,7 +17,7 @@ export type WalRecord = {
   readonly previousCrc: number;
   readonly payload: Buffer;
   readonly crc: number;
-  /** Bytes that the record takes. */
+  /** The total size of the record in bytes. */
   readonly length: number;
 };
 
@@ -27,13 +27,13 @@ export type BatchContent = {
   readonly hardState: HardState | undefined;
   readonly installed: SnapshotMeta | undefined;
   readonly runs: readonly (readonly Entry[])[];
-  /** In the first batch of a segment: the segment has at least this many bytes. */
+  /** The segment's minimum size in bytes. Only set in the first batch of a segment. */
   readonly segmentBytes?: number | undefined;
 };
 
 export type EncodedRecord = { readonly bytes: Buffer; readonly crc: number };
 
-/** The bytes of a record around `parts`. */
+/** Encodes a record whose payload is the concatenation of `parts`. */
 export function encodeRecord(
   type: number,
   sequence: number,
@@ -57,7 +57,7 @@ export function encodeRecord(
   return { bytes, crc };
 }
 
-/** The record at `offset`, if a whole and undamaged one stands there, of whatever type. */
+/** Returns the record at `offset`, whatever its type, or undefined if it is incomplete or fails its checksum. */
 export function readRecord(bytes: Buffer, offset: number): WalRecord | undefined {
   if (offset + recordHeadBytes > bytes.length) return undefined;
   const end = offset + recordHeadBytes + bytes.readUInt32BE(offset);
@@ -74,7 +74,7 @@ export function readRecord(bytes: Buffer, offset: number): WalRecord | undefined
   };
 }
 
-/** The parts of a batch record. */
+/** Encodes the payload of a batch record, as parts for `encodeRecord`. */
 export function encodeBatch(batch: BatchContent): readonly Uint8Array[] {
   const { hardState, installed, segmentBytes } = batch;
   const runs = batch.runs.map(encodeEntries);
@@ -86,7 +86,10 @@ export function encodeBatch(batch: BatchContent): readonly Uint8Array[] {
   return [sizes, head, ...runs];
 }
 
-/** The runs as blocks of entry-codec.ts: views into `payload`. */
+/**
+ * Decodes a batch record. The runs are returned as encoded blocks (see entry-codec.ts), which are
+ * views into `payload`.
+ */
 export function decodeBatch(
   payload: Buffer,
 ): Omit<BatchContent, 'runs'> & { readonly blocks: readonly Buffer[] } {

@@ -1,7 +1,7 @@
-// Reading the log back. The question at every bad record is: a tail that a crash tore (legal: it
-// was never acknowledged), or damage (acknowledged entries may be gone)? One write is on its way at
-// a time and the next begins only after its sync, so a well-formed record behind a bad one proves
-// that the bad one had been acknowledged.
+// Replays the WAL. A bad record is either a tail torn by a crash, which is harmless because it was
+// never acknowledged, or corruption, which may have lost acknowledged entries. Each write starts
+// only after the previous one is synced, so a valid record after a bad one proves that the bad one
+// was acknowledged.
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { HardState } from '@corral/raft';
@@ -21,21 +21,21 @@ export type SegmentInfo = {
 
 export type Replay = {
   readonly identity: Identity;
-  /** That of the newest segment. */
+  /** The format level of the newest segment. */
   readonly format: number;
   readonly hardState: HardState;
   readonly entries: LoggedEntries;
-  /** Snapshots that took effect, oldest first. */
+  /** The committed snapshots, oldest first. */
   readonly markers: readonly Marker[];
   readonly segments: readonly SegmentInfo[];
   readonly tail: {
     readonly offset: number;
     readonly sequence: number;
     readonly crc: number;
-    /** Where the last record begins. Its sync may not have been waited for by a former life. */
+    /** The offset of the last record. The previous process may have exited before syncing that record. */
     readonly lastRecordOffset: number;
   };
-  /** Bytes behind the tail that a crash left; they must be cleared before the log is used. */
+  /** Partial data that a crash left after the last valid record. It must be zeroed before the log is used. */
   readonly torn:
     | { readonly path: string; readonly offset: number; readonly bytes: number }
     | undefined;
@@ -50,23 +50,27 @@ type State = {
   crc: number;
 };
 
-/** Where the good records of a segment end. */
+/** Where a segment's valid records end. */
 type SegmentEnd = {
   readonly path: string;
   readonly offset: number;
   readonly lastRecordOffset: number;
-  /** The size that the segment gives for itself; 0: none. */
+  /** The size that the segment declares for itself, or 0 if it declares none. */
   readonly segmentBytes: number;
 };
 
-/** Read before the one that goes on from a snapshot: as much as a member keeps in memory. */
+/**
+ * How many segments are read even though a snapshot covers them. This is about as much as a member
+ * keeps in memory.
+ */
 const coveredSegments = 4;
-/** The least that a record begins with: its length and type. */
+/** The size of a record's leading length and type fields. */
 const recordBeginBytes = 5;
 
 /**
- * Throws DiskError: nothing is changed on the disk here. `coveredIndex`: a snapshot stands for the entries up to it. The
- * segments before it are not read, but for the last ones, which followers may need.
+ * Replays the log without modifying any files. Throws DiskError. A snapshot covers the entries up
+ * to `coveredIndex`, so earlier segments are skipped, except for the last few, which followers may
+ * need.
  */
 export async function replayLog(fs: ReadingFs, folder: string, coveredIndex = 0): Promise<Replay> {
   const all = await listSegments(fs, folder);
@@ -94,8 +98,8 @@ export async function replayLog(fs: ReadingFs, folder: string, coveredIndex = 0)
     if (name !== segment.name) throw damage(path, 0, state, `its original name was ${name}`);
     refuseForeign(path, head.identity, state.identity);
     if (head.previousCrc !== state.crc) {
-      // The rest that a crash left behind the last record was cleared, but comes back if the sync of that failed:
-      // so it counts only where the next segment does not go on from that record.
+      // A torn tail is zeroed at startup, but can reappear if that sync failed. So trailing bytes
+      // only count as corruption if the next segment does not continue from the last valid record.
       if (before.used > end.offset) throw damagedRecord(end, state);
       throw damage(path, 0, state, 'it does not continue the previous segment');
     }
@@ -157,16 +161,21 @@ function readSegment(path: string, bytes: Buffer, state: State): SegmentEnd {
     lastRecordOffset = offset;
     offset += record.length;
   }
-  // A segment gets its name when its first record is durable: no crash takes that back.
+  // A segment is only renamed into place once its first record is durable, so a crash cannot cause
+  // this.
   if (lastRecordOffset === 0) throw damage(path, offset, state, 'its first record is missing');
   return { path, offset, lastRecordOffset, segmentBytes };
 }
 
-/** The bytes behind the last record of the log, if a crash can have left them. Throws if not. */
+/**
+ * Returns the range of bytes after the last valid record if a crash could have left them. Throws if
+ * they indicate corruption.
+ */
 function tornTail(end: SegmentEnd, { bytes, used }: FileContent, state: State): Replay['torn'] {
   const { path, offset, segmentBytes } = end;
   const isClean = used <= offset;
-  // Its size was durable before it got its name. Where no zeros are left, records may be missing.
+  // The size was durable before the segment was renamed into place. If a shorter file does not end
+  // in zeros, records may be missing.
   if (bytes.length < segmentBytes && (!isClean || bytes.length < offset + recordBeginBytes)) {
     throw damage(
       path,
@@ -177,7 +186,7 @@ function tornTail(end: SegmentEnd, { bytes, used }: FileContent, state: State): 
   }
   if (isClean) return undefined;
   if (readRecord(bytes, offset) !== undefined) {
-    // Whole, but not what belongs here: no crash leaves that.
+    // A crash cannot leave a complete record that is out of sequence.
     throw damage(path, offset, state, 'the record there does not continue the previous one');
   }
   const later = findLaterRecord(bytes, offset, state.sequence);
@@ -185,7 +194,7 @@ function tornTail(end: SegmentEnd, { bytes, used }: FileContent, state: State): 
   return { path, offset, bytes: used - offset };
 }
 
-/** Gives the size that the record says its segment has; 0: it says nothing. */
+/** Applies a record to `state`. Returns the segment size that the record declares, or 0 if it declares none. */
 function applyRecord(record: WalRecord, state: State): number {
   if (record.type === recordType.snapshotMarker) {
     const marker = decodeMarker(record.payload);
@@ -214,10 +223,13 @@ function applyRecord(record: WalRecord, state: State): number {
   return segmentBytes;
 }
 
-/** The offset of a whole record from `start` on with a later sequence, which no torn write can have left. */
+/**
+ * Searches from `start` for a complete record with a higher sequence number, which a torn write
+ * cannot have left. Returns its offset.
+ */
 function findLaterRecord(bytes: Buffer, begin: number, sequence: number): number | undefined {
   for (let offset = begin; offset + recordHeadBytes < bytes.length; offset += 1) {
-    // A quick look before the checksum: can this sequence stand here?
+    // Rule out implausible sequence numbers before computing the checksum.
     const found = bytes.readUInt32BE(offset + 5) * 4_294_967_296 + bytes.readUInt32BE(offset + 9);
     if (found <= sequence || found > sequence + bytes.length) continue;
     if (readRecord(bytes, offset) !== undefined) return offset;

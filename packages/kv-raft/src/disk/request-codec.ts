@@ -1,30 +1,31 @@
-// The bytes of a client command inside a log entry. The head carries the request's identity, by
-// which every member recognises a command that was proposed twice.
+// Encodes client commands as log entry data. The header holds the request ID, which lets every
+// member detect a command that was proposed twice.
 //
-//   head     u8 kind · f64 session · u64 sequence · u64 low-water mark
+//   header   u8 kind · f64 session · u64 sequence · u64 low-water mark
 //   set, create, update, compareAndSwap
 //            u8 flags · f64 expiration · f64 prevIndex · text path · text prevValue · value (rest)
 //   delete, compareAndDelete
 //            u8 flags · f64 prevIndex · text path · text prevValue
-//   expire   f64 now            barrier   nothing
-//   v3       u8 kind within the v3 API · the command (rest), which only that machine reads
+//   expire   f64 now
+//   barrier  nothing
+//   v3       u8 v3 command type · command (rest), read only by the v3 state machine
 //   text     u32 length in bytes · UTF-8
 import { CodedError } from '@corral/kit';
 import type { Command } from '@corral/store';
 import { readUint64, writeUint64 } from './entry-codec.js';
 
-/** Who asked: a session is one life of one member, the sequence counts its requests. */
+/** Identifies a request. A session is one run of one member, and `sequence` numbers its requests. */
 export type RequestId = {
   readonly session: number;
   readonly sequence: number;
-  /** Every request of this session below it has been answered. */
+  /** Low-water mark: all of this session's requests with a lower sequence number have been answered. */
   readonly low: number;
 };
 
-/** A command of the v2 API, or a barrier: an entry that only marks a place in the log. */
+/** A v2 command, or a barrier, which is a no-op that only marks a position in the log. */
 export type V2Request = Command | { readonly kind: 'barrier' };
 
-/** A command of the v3 API, as its machine reads it. `type` fits into a byte. */
+/** An encoded v3 command, which only the v3 state machine interprets. `type` fits in one byte. */
 export type V3Command = { readonly type: number; readonly bytes: Uint8Array };
 
 export type Request = V2Request | ({ readonly kind: 'v3' } & V3Command);
@@ -53,7 +54,7 @@ const flagRecursive = 8;
 const flagExpiration = 16;
 const flagPrevValue = 32;
 
-/** The entry data of `request`. */
+/** Encodes `request` as log entry data. */
 export function encodeRequest(id: RequestId, request: Request): Buffer {
   switch (request.kind) {
     case 'barrier':
@@ -82,7 +83,7 @@ export function encodeRequest(id: RequestId, request: Request): Buffer {
   }
 }
 
-/** The identity of an encoded request, without decoding the rest. */
+/** Reads the ID of an encoded request without decoding the rest. */
 export function readRequestId(data: Uint8Array): RequestId {
   const bytes = asBuffer(data);
   if (bytes.length < headBytes) throw cutOff(bytes);
@@ -94,8 +95,8 @@ export function readRequestId(data: Uint8Array): RequestId {
 }
 
 /**
- * Would `decodeRequest` take it? A leader asks before it appends what another member sends: an entry
- * that cannot be applied would stop every member, for good.
+ * Whether `data` is a decodable request. The leader checks this before appending another member's
+ * proposal, because an entry that cannot be applied would halt every member permanently.
  */
 export function isRequest(data: Uint8Array): boolean {
   const bytes = asBuffer(data);
@@ -113,7 +114,7 @@ export function isRequest(data: Uint8Array): boolean {
   }
 }
 
-/** The path that an entry's data set, where it is below `dir`. Decodes nothing else. */
+/** Returns the path of a `set` command if it is under `dir`, and otherwise undefined. Decodes nothing else. */
 export function pathSetBelow(data: Uint8Array, folder: string): string | undefined {
   const begin = headBytes + 21;
   if (data[0] !== setKind) return undefined;
@@ -122,19 +123,18 @@ export function pathSetBelow(data: Uint8Array, folder: string): string | undefin
   return isBelow ? bytes.toString('utf8', begin, textEnd(bytes, begin - 4)) : undefined;
 }
 
-/** Is this entry's data a command of the v3 API? */
 export function isOfV3(data: Uint8Array): boolean {
   return data[0] === v3Kind;
 }
 
-/** The command of the v3 API in an entry's data: a view into it. */
+/** Extracts the v3 command from an entry's data. Its `bytes` are a view into `data`. */
 export function decodeV3Command(data: Uint8Array): V3Command {
   const type = data[headBytes];
   if (!isOfV3(data) || type === undefined) throw cutOff(asBuffer(data));
   return { type, bytes: data.subarray(headBytes + 1) };
 }
 
-/** The request of the v2 API in an entry's data; throws RequestCodecError on anything else. */
+/** Decodes the v2 request in an entry's data. Throws RequestCodecError for anything else. */
 export function decodeRequest(data: Uint8Array): V2Request {
   const bytes = asBuffer(data);
   const kind = readKind(bytes);

@@ -1,10 +1,10 @@
-// Space that is kept for a full disk: a file that is given up when the log needs room. File systems
-// that compress keep next to nothing for zeros, so it holds bytes that cannot be made smaller.
+// Reserves disk space in a file that is deleted when the WAL runs out of space. The file holds
+// incompressible random bytes, because zeros take almost no space on a compressing file system.
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import type { DiskFs } from './disk-fs.js';
 
-/** The most that a file system looks at together when it compresses (Btrfs and ZFS: 128 KiB). */
+/** The largest block that a file system compresses as a unit (128 KiB on Btrfs and ZFS). */
 const patternBytes = 128 * 1024;
 
 export class Reserve {
@@ -19,7 +19,7 @@ export class Reserve {
     this.#bytes = bytes;
   }
 
-  /** Makes the reserve where there is none; false without space for it. */
+  /** Creates the reserve file if it does not exist. Resolves to false if there is no space for it. */
   fill(): Promise<boolean> {
     this.#filling ??= this.#fill().finally(() => {
       this.#filling = undefined;
@@ -27,7 +27,7 @@ export class Reserve {
     return this.#filling;
   }
 
-  /** Gives the space back; false when there was nothing to give. */
+  /** Deletes the reserve file. Resolves to false if no space was freed. */
   async release(): Promise<boolean> {
     await this.#filling;
     const path = join(this.#folder, 'reserve');
@@ -62,7 +62,7 @@ export class Reserve {
     }
   }
 
-  /** As older versions left it. */
+  /** Detects a reserve written by an older version, which filled it with zeros. */
   async #isOfZeros(path: string): Promise<boolean> {
     const file = await this.#fs.open(path, 'existing');
     try {

@@ -1,6 +1,6 @@
-// Segments: names, heads, and the next one prepared in the background. A segment is written full of
-// zeros before it is used, so that appending later overwrites blocks that exist already and a sync
-// has no file system metadata to write.
+// WAL segment names and headers, and background preallocation of the next segment. A segment is
+// filled with zeros before use, so that appends overwrite existing blocks and a sync has no file
+// system metadata to write.
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { errorMessage } from '@corral/kit';
@@ -12,23 +12,23 @@ import { DiskError, beginAnew, lacksSpace } from './errors.js';
 
 export const segmentHeadBytes = 56;
 const segmentMagic = 0x43524c57;
-/** The first record of etcd's logs, behind its length: a checksum (type 4) of nothing. */
+/** An etcd WAL starts with a length followed by these bytes: a CRC record (type 4) with the value 0. */
 const etcdLogBegin = Buffer.from([0x08, 0x04, 0x10, 0x00]);
 
 export type SegmentHead = {
-  /** The level that a member needs for what the log holds or has held; see entryLevel. */
+  /** The highest `entryLevel` of anything that the log holds or has held. */
   readonly format: number;
   readonly identity: Identity;
   readonly number: number;
   /** The first entry index that the segment can hold. */
   readonly firstIndex: number;
-  /** The checksum of the last record of the segment before. */
+  /** The checksum of the last record in the previous segment. */
   readonly previousCrc: number;
-  /** The sequence of the first record. */
+  /** The sequence number of the first record. */
   readonly firstSequence: number;
 };
 
-/** etcd's form of name: sequence number and first index, 16 hex digits each. */
+/** Names a segment like etcd does: segment number and first index, 16 hex digits each. */
 export function segmentName(number: number, firstIndex: number): string {
   const hex = (value: number): string => value.toString(16).padStart(16, '0');
   return `${hex(number)}-${hex(firstIndex)}.wal`;
@@ -57,7 +57,7 @@ export function encodeSegmentHead(head: SegmentHead): Buffer {
   return bytes;
 }
 
-/** Throws DiskError when the head is damaged or of another format. */
+/** Throws DiskError if the header is corrupt or has an unsupported format. */
 export function decodeSegmentHead(bytes: Buffer, path: string): SegmentHead {
   if (bytes.length < segmentHeadBytes || bytes.readUInt32BE(0) !== segmentMagic) {
     throw foreign(path, bytes);
@@ -95,7 +95,7 @@ function damaged(path: string, why: string): DiskError {
   );
 }
 
-/** Nobody can tell from here whether it is sound, so nothing is said of deleting it. */
+/** The file may be valid for another program, so this error does not advise deleting it. */
 function foreign(path: string, bytes: Buffer): DiskError {
   const writer =
     bytes.indexOf(etcdLogBegin) === 8
@@ -111,9 +111,10 @@ function foreign(path: string, bytes: Buffer): DiskError {
 }
 
 /**
- * Prepares the segment after the current one; knows whether there is space for it. One preparation
- * runs at a time: a second one would remove the file that the first is about to hand out. The first
- * begins when somebody says so: a cluster that starts needs its disks for the election.
+ * Preallocates the next segment, and reports whether there is space for it. Only one preparation
+ * runs at a time, because a second would delete the file that the first is about to return. The
+ * first preparation must be started explicitly, because a starting cluster needs its disks for the
+ * election.
  */
 export class SegmentPipeline {
   readonly #fs: DiskFs;
@@ -123,7 +124,10 @@ export class SegmentPipeline {
   readonly #onFailure: (error: unknown) => void;
   #ready: Promise<DiskFile | undefined> = Promise.resolve(undefined);
   #begun = false;
-  /** One is being taken, or has no name of its own yet: another in its place would replace it. */
+  /**
+   * True from `take` until the taken file has been renamed. Preparing another file in that time
+   * would overwrite it.
+   */
   #isTaken = false;
 
   constructor(options: {
@@ -131,7 +135,7 @@ export class SegmentPipeline {
     readonly folder: string;
     readonly segmentBytes: number;
     readonly onSpace: (state: 'full' | 'ok') => void;
-    /** The disk failed in a way that is final. */
+    /** Called on an unrecoverable disk failure. */
     readonly onFailure: (error: unknown) => void;
   }) {
     this.#fs = options.fs;
@@ -144,8 +148,9 @@ export class SegmentPipeline {
   static temporaryName = 'next.tmp';
 
   /**
-   * The prepared file, opened for durable writes; tries again when there was no space before, in
-   * so many bytes. One that is ready has the full size. Undefined: there is none. Rejects when the disk failed.
+   * Returns the prepared file, opened for durable writes. A file that is already prepared has the
+   * full segment size. Otherwise, tries to prepare one of size `bytes`, and resolves to undefined
+   * if there is no space. Rejects on a disk failure.
    */
   async take(bytes = this.#bytes): Promise<DiskFile | undefined> {
     this.#isTaken = true;
@@ -155,18 +160,18 @@ export class SegmentPipeline {
     return file;
   }
 
-  /** Begins the next preparation. What was taken has its own name. */
+  /** Starts preparing the next segment. Any previously taken file must already have been renamed. */
   begin(): void {
     this.#isTaken = false;
     this.#attempt(this.#bytes).catch(this.#onFailure);
   }
 
-  /** Begins the first preparation. */
+  /** Starts the first preparation, unless one has already started. */
   beginFirst(): void {
     if (!this.#begun) this.begin();
   }
 
-  /** Looks whether there is space, unless that is known. */
+  /** Checks for free space by preparing a segment, unless one is already prepared or being taken. */
   async look(): Promise<void> {
     if (this.#isTaken) return;
     this.begin();

@@ -1,7 +1,7 @@
-// How a process shows in a folder that it lives, to processes that cannot see it: a socket, which the
-// kernel answers as long as the process exists, also a stopped one, whatever containers the two are in.
-// Where a socket cannot be made or does not reach (other kernels share the file system), a file is
-// touched again and again instead.
+// Liveness markers let a process prove that it is alive to other processes that share a directory
+// but cannot see it. The marker is a Unix socket, which the kernel answers as long as the process
+// exists, even if it is stopped or in another container. If a socket cannot be created, or other
+// kernels share the file system, the process periodically touches a heartbeat file instead.
 import { randomBytes } from 'node:crypto';
 import {
   chmodSync,
@@ -20,28 +20,34 @@ import { join } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 
-/** Shown until `close`, or until the process is gone. */
+/** Indicates that a process is alive, until `close` is called or the process exits. */
 export type Sign = {
   readonly name: string;
-  /** It is touched again and again: a process that stands still for long counts as gone. */
+  /**
+   * Whether the marker relies on heartbeats, in which case a process that pauses for too long is
+   * considered dead.
+   */
   readonly beats: boolean;
   end(): void;
 };
 
 type Watching = { readonly folder: string; readonly clock: Clock; readonly logger: Logger };
 
-/** Longer addresses are cut off silently (sun_path of unix(7)). */
+/** Longer socket paths are silently truncated (see sun_path in unix(7)). */
 const socketPathBytesMax = 107;
 export const beatMs = 2_000;
-/** After so long without a beat a process counts as gone. */
+/** A process is considered dead after this long without a heartbeat. */
 const beatLostMs = 10_000;
 const lookMs = 250;
-/** File systems of one machine (statfs(2)): ext, XFS, Btrfs, F2FS, ZFS, bcachefs, tmpfs, overlay. */
+/**
+ * statfs(2) types of file systems that are local to one machine: ext, XFS, Btrfs, F2FS, ZFS,
+ * bcachefs, tmpfs, overlay.
+ */
 const localTypes: ReadonlySet<number> = new Set([
   0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x2fc12fc1, 0xca451a4e, 0x01021994, 0x794c7630,
 ]);
 
-/** Shows that `pid` lives; the name of the sign begins with `prefix` and tells who it is. */
+/** Creates a liveness marker for `pid`. Its file name starts with `prefix` and identifies the process. */
 export async function showLife(
   prefix: string,
   { folder, clock, pid }: Watching & { readonly pid: number },
@@ -59,7 +65,7 @@ export async function showLife(
     try {
       lutimesSync(path, clock.wallTime() / 1000, clock.wallTime() / 1000);
     } catch {
-      // The next one may succeed; a full disk need not matter.
+      // Ignore the error, which may be a full disk. The next heartbeat may succeed.
     }
   };
   const beats = name.endsWith('.beats');
@@ -75,7 +81,10 @@ export async function showLife(
   };
 }
 
-/** Whether the process behind a sign lives; where only its beats tell, that takes a while. */
+/**
+ * Whether the process that owns the marker is alive. For a heartbeat marker, this can take up to
+ * `heartbeatTimeoutMs`.
+ */
 export async function showsLife(name: string, watching: Watching): Promise<boolean> {
   const path = join(watching.folder, name);
   if (await answers(watching.folder, name)) return true;
@@ -96,7 +105,7 @@ export async function showsLife(name: string, watching: Watching): Promise<boole
   return false;
 }
 
-/** Who a sign belongs to, in words. */
+/** Describes the process that owns a marker, for error messages. */
 export function nameOfProcess(sign: string): string {
   const [pid, space] = sign.split('.').slice(-4);
   if (space === processSpace()) return `process ${pid ?? ''}`;
@@ -107,7 +116,7 @@ export function pidOf(sign: string): number {
   return Number(sign.split('.').at(-4));
 }
 
-/** Process ids mean something only among processes with the same answer. */
+/** Returns the ID of this process's PID namespace. PIDs are only comparable within one namespace. */
 function processSpace(): string {
   try {
     return /\d+/.exec(readlinkSync('/proc/self/ns/pid'))?.[0] ?? '0';
@@ -126,7 +135,7 @@ function beatOf(path: string): number | undefined {
 
 type Address = { readonly path: string; close(): void };
 
-/** A way to a file in `dir` that is short enough for a socket. */
+/** Returns a path to `name` in `dir` that is short enough for a Unix socket address. */
 function addressIn(folder: string, name: string): Address {
   const path = join(folder, name);
   if (Buffer.byteLength(path) <= socketPathBytesMax) return { path, close: () => undefined };
@@ -134,7 +143,7 @@ function addressIn(folder: string, name: string): Address {
   return { path: `/proc/self/fd/${fd}/${name}`, close: () => closeSync(fd) };
 }
 
-/** Undefined where no socket can be made. */
+/** Resolves to undefined if the socket cannot be created. */
 async function listen(folder: string, name: string): Promise<{ close(): void } | undefined> {
   const address = addressIn(folder, name);
   const server = createServer((socket) => socket.destroy());
@@ -143,7 +152,7 @@ async function listen(folder: string, name: string): Promise<{ close(): void } |
     return undefined;
   }
   chmodSync(address.path, 0o600);
-  // Whoever asks was answered by the kernel already.
+  // Accept errors are harmless, because the kernel has already completed the prober's connection.
   server.on('error', () => undefined).unref();
   return {
     close() {
@@ -172,7 +181,8 @@ async function answers(folder: string, name: string): Promise<boolean> {
         resolve(true);
       });
       socket.once('error', (error) => {
-        // Others (too many callers, no right to call) do not say that nobody is there.
+        // Other errors, such as a full backlog or denied permission, do not prove that the owner is
+        // dead.
         resolve(!['ECONNREFUSED', 'ENOENT'].includes(systemErrorCode(error) ?? ''));
       });
     });

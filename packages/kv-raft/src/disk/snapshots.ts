@@ -1,5 +1,5 @@
-// Snapshot files: written chunk by chunk under a temporary name, valid only as a whole. The layout
-// is in FORMAT.md.
+// Reads and writes snapshot files. A file is written chunk by chunk under a temporary name, and is
+// only valid once it is complete. The layout is in FORMAT.md.
 import { basename, join } from 'node:path';
 import type { Clock, Durations } from '@corral/kit';
 import type { SnapshotMeta } from '@corral/raft';
@@ -14,7 +14,7 @@ const chunkType = { meta: 1, data: 2, end: 3 } as const;
 const chunkBytesMax = 64 * 1024 * 1024;
 const blockBytes = 1024 * 1024;
 
-/** etcd's form of name: term and index. */
+/** Names a snapshot file like etcd does, by term and index. */
 export function snapshotName(meta: { readonly term: number; readonly index: number }): string {
   const hex = (value: number): string => value.toString(16).padStart(16, '0');
   return `${hex(meta.term)}-${hex(meta.index)}.snap`;
@@ -34,9 +34,9 @@ export async function createSnapshotFile(options: {
   readonly folder: string;
   readonly identity: Identity;
   readonly meta: SnapshotMeta;
-  /** Tells two writers of one snapshot apart. */
+  /** Makes the temporary file name unique if the same snapshot is written twice concurrently. */
   readonly token: string;
-  /** Where the time of the sync is counted. */
+  /** Records the duration of the final sync in the metrics. */
   readonly timing?: { readonly clock: Clock; readonly fsyncs: Durations | undefined };
 }): Promise<SnapshotWriter> {
   const { fs, folder, identity, meta, token, timing } = options;
@@ -71,10 +71,10 @@ export async function createSnapshotFile(options: {
 
 type SnapshotPart =
   | { readonly meta: SnapshotMeta }
-  /** `position`: where its bytes begin in the file. */
+  /** `position` is the offset of the chunk's data in the file. */
   | { readonly chunk: Buffer; readonly position: number };
 
-/** Reads and checks a whole snapshot; throws DiskError on damage. */
+/** Reads and verifies a snapshot file. Throws DiskError if it is corrupt. */
 export async function* readSnapshotFile(
   fs: Pick<ReadingFs, 'open'>,
   path: string,
@@ -109,7 +109,10 @@ export async function* readSnapshotFile(
   }
 }
 
-/** Gives the next so many bytes of a file, fewer at its end, from reads of a mebibyte or more. */
+/**
+ * Returns a function that reads the next `count` bytes of a file, or fewer at its end. The
+ * underlying reads are at least 1 MiB.
+ */
 function inBlocks(file: Pick<DiskFile, 'readAt'>): (count: number) => Promise<Buffer> {
   let block: Buffer = Buffer.alloc(0);
   let offset = 0;

@@ -1,13 +1,14 @@
-// What the log does on a full disk: it gives up the reserve, has writes refused, and waits. A file
-// system that copies on write needs space for what is overwritten too, so any write may meet this.
+// Handles a full disk for the WAL: releases the reserve, reports that client writes must be
+// rejected, and waits for space. A copy-on-write file system needs space even to overwrite data, so
+// any write can hit a full disk.
 import type { Clock } from '@corral/kit';
 import { NoSpaceError, lacksSpace } from './errors.js';
 import type { Reserve } from './reserve.js';
 
 export type Patience =
-  /** Somebody waits for it, and it is nowhere else. */
+  /** Wait for space. A caller is waiting for this write, and its data is stored nowhere else. */
   | 'waits'
-  /** It can be left out. */
+  /** Fail with NoSpaceError. The write is optional. */
   | 'gives up';
 
 const lookMs = 250;
@@ -25,7 +26,7 @@ export class Space {
   #reported: 'full' | 'ok' = 'ok';
   /** The next segment could not be prepared. */
   #lacksSegment = false;
-  /** A write found no space, and the reserve is not whole again. */
+  /** A write ran out of space, and the reserve has not been refilled since. */
   #lacksReserve = false;
   #waiting = 0;
 
@@ -34,8 +35,9 @@ export class Space {
   }
 
   /**
-   * Does `write` when there is space for it. It is done from its beginning again, so nothing is believed
-   * of an attempt that failed. Rejects with what else goes wrong, and with NoSpaceError.
+   * Runs `write`, retrying it when the disk is full. Each retry starts from scratch and trusts
+   * nothing from the failed attempt. Rejects with any other error, or with NoSpaceError if `policy`
+   * does not allow waiting or `close` was called.
    */
   async need<T>(patience: Patience, act: () => Promise<T>): Promise<T> {
     this.#waiting += 1;
@@ -44,7 +46,8 @@ export class Space {
         try {
           this.#options.confirmHeld?.();
           const done = await act();
-          // Whoever took the folder since may have read it before this was there.
+          // If another process took over the directory in the meantime, it may have read the log
+          // before this write.
           this.#options.confirmHeld?.();
           return done;
         } catch (error) {
@@ -63,20 +66,20 @@ export class Space {
     }
   }
 
-  /** Whether there was space to prepare the next segment. */
+  /** Records whether there was enough space to prepare the next segment. */
   prepared(state: 'full' | 'ok'): void {
     this.#lacksSegment = state === 'full';
     this.#report();
   }
 
-  /** There is space again when there is some for the reserve. */
+  /** Tries to refill the reserve. The disk stops counting as full once that succeeds. */
   async look(): Promise<void> {
     if (!this.#lacksReserve || this.#waiting > 0 || !(await this.#options.reserve.fill())) return;
     this.#lacksReserve = false;
     this.#report();
   }
 
-  /** Nobody waits any longer. */
+  /** Aborts all writes that are waiting for space. */
   close(): void {
     this.#closing.abort();
   }

@@ -1,18 +1,21 @@
-// A snapshot of the replicated state as chunks, which keep their bounds on disk and on the way to a
-// follower:
+// Serializes the replicated state as a sequence of chunks, whose boundaries are preserved on disk
+// and in transit to a follower:
 //
-//   head · chunks of the v2 machine · (empty chunk · tag · chunks of that machine)...
+//   header · v2 machine chunks · (empty chunk · tag · that machine's chunks)...
 //
-// The head is JSON. Without further sections its format is 1, which every release reads.
+// The header is JSON. Without extra sections its format is 1, which every release can read.
 import { CodedError } from '@corral/kit';
 import type { SnapshotInProgress } from '@corral/store';
 
 export class SnapshotContentError extends CodedError<'E_SNAPSHOT_CONTENT'> {}
 
-/** Names a machine in the log and in snapshots, for good. */
+/** Identifies a state machine in the log and in snapshots. These values must never change. */
 export type MachineTag = 'v2' | 'v3';
 
-/** id, low-water mark, index of the last command, sequences applied at or above the mark. */
+/**
+ * For each session: its ID, its low-water mark, the index of its last command, and the applied
+ * sequence numbers at or above the mark.
+ */
 export type SessionsData = readonly (readonly [number, number, number, readonly number[]])[];
 
 type SnapshotHead = {
@@ -26,7 +29,7 @@ export type Section = { readonly tag: MachineTag; readonly source: SnapshotInPro
 const formats = { v2Alone: 1, sections: 2 } as const;
 const endOfSection = new Uint8Array(0);
 
-/** The chunks of a snapshot. Cancelling it cancels all that it is made of. */
+/** Starts producing the chunks of a snapshot. Canceling it cancels all of its sources. */
 export function beginStateSnapshot(
   state: { readonly index: number; readonly sessions: SessionsData },
   v2: SnapshotInProgress,
@@ -57,7 +60,7 @@ export function beginStateSnapshot(
   };
 }
 
-/** Does a snapshot that begins with this chunk hold more than versions without the v3 API read? */
+/** Whether the snapshot that starts with this chunk has sections that versions without the v3 API cannot read. */
 export function hasSections(firstChunk: Uint8Array): boolean {
   const begin = `{"format":${formats.sections},`;
   return Buffer.from(firstChunk.subarray(0, begin.length)).toString('latin1') === begin;
@@ -74,18 +77,19 @@ export class StateReader {
     this.head = parseHead(this.#chunks.next());
   }
 
-  /** The first section, which is that of v2. */
+  /** Returns the first section, which belongs to the v2 machine. */
   first(): Iterable<Uint8Array> {
     return this.#untilEnd();
   }
 
-  /** Each further section; what is not read of one is passed over. */
+  /** Yields the remaining sections. Chunks that the caller does not read are skipped. */
   *rest(): Generator<{ readonly tag: string; readonly chunks: Iterable<Uint8Array> }> {
     while (!this.#ended) {
       const next = this.#chunks.next();
       if (next.done === true) throw unreadable('it ends before the name of a section');
       const left = this.#untilEnd();
-      // Whoever stops reading early must not end the generator: the rest is still to be passed over.
+      // Hide the generator's `return`, so that a caller that stops early does not close it. The
+      // unread chunks still have to be skipped.
       const chunks = { [Symbol.iterator]: () => ({ next: () => left.next() }) };
       yield { tag: Buffer.from(next.value).toString('utf8'), chunks };
       while (left.next().done !== true) continue;

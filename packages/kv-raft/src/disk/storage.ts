@@ -1,17 +1,18 @@
-// The seam between the host and the disk. The real one is disk/; tests and the simulator have one
-// in memory. Everything asynchronous here completes in the order in which it was called.
+// The storage interface between the Raft host and the disk. `FileStorage` is the real
+// implementation, and tests and the simulator use an in-memory one. Asynchronous operations
+// complete in call order.
 import type { Counter, Durations } from '@corral/kit';
 import type { Entry, HardState, NodeId, SnapshotMeta } from '@corral/raft';
 
-/** Log entries that stay behind a snapshot for followers that lag a little (etcd: 5,000). */
+/** How many log entries before a snapshot are retained for slightly lagging followers (5,000, as in etcd). */
 export const keptEntries = 5_000;
-/** Their bytes, at the most: entries may be a MiB each. */
+/** Size limit for the retained entries, since a single entry can be a MiB. */
 export const keptBytesMax = 32 * 1024 * 1024;
 
-/** Who a data directory belongs to. Ids are hex without leading zeros, as etcd prints them. */
+/** The cluster and member that own a data directory. IDs are hex without leading zeros, as etcd prints them. */
 export type Identity = { readonly clusterId: string; readonly memberId: NodeId };
 
-/** What a data directory held when it was opened. */
+/** The state recovered from a data directory when it is opened. */
 export type RecoveredState = {
   readonly identity: Identity;
   readonly hardState: HardState;
@@ -19,51 +20,53 @@ export type RecoveredState = {
     | {
         readonly meta: SnapshotMeta;
         readonly chunks: Iterable<Uint8Array>;
-        /** Of all chunks; not given: little. */
+        /** Total size of the chunks. If omitted, the snapshot is assumed to be small. */
         readonly bytes?: number;
       }
     | undefined;
-  /** Gapless; starts at most at snapshot index + 1. */
+  /** Contiguous entries, starting no later than the snapshot index + 1. */
   readonly entries: readonly Entry[];
 };
 
-/** One group commit: one durable write. */
+/** A group commit, which is saved with a single durable write. */
 export type SaveBatch = {
-  /** Runs of contiguous entries, none empty; a later run may overwrite indexes of an earlier one. */
+  /** Non-empty runs of contiguous entries. A later run may overwrite indexes of an earlier one. */
   readonly runs: readonly (readonly Entry[])[];
-  /** The newest hard state; always given when there are entries. */
+  /** The latest hard state. Always set if the batch has entries. */
   readonly hardState: HardState | undefined;
-  /** A snapshot received from the leader that takes effect with this batch (already on disk). */
+  /** A snapshot from the leader that this batch installs. Its file is already on disk. */
   readonly installed: SnapshotMeta | undefined;
 };
 
-/** A snapshot on its way to the disk (own or received): write, then finish or abandon. */
+/** Writes a local or received snapshot to disk. Call `write` for each chunk, then `finish` or `abandon`. */
 export interface SnapshotWriter {
   write(chunk: Uint8Array): Promise<void>;
-  /** File synced, renamed, directory synced. Does not write the log's marker yet. */
+  /** Syncs and renames the file, then syncs the directory. Does not write the snapshot's WAL marker. */
   finish(): Promise<void>;
   abandon(): Promise<void>;
 }
 
 export interface Storage {
-  /** Resolves when the batch is durable. Rejects with a StorageFailure: then the process must end. */
+  /** Resolves when the batch is durable. Rejects with StorageFailure, after which the process must exit. */
   save(batch: SaveBatch): Promise<void>;
   createSnapshot(meta: SnapshotMeta): Promise<SnapshotWriter>;
-  /** A finished own snapshot takes effect: marker into the log, then old segments and files may go. */
+  /**
+   * Commits a finished local snapshot by writing its marker to the WAL. Older segments and
+   * snapshots may then be purged.
+   */
   commitSnapshot(meta: SnapshotMeta): Promise<void>;
-  /** Reads a snapshot in chunks (for a follower, or to restore one just received). */
+  /** Reads a snapshot in chunks, to send it to a follower or to restore one that was just received. */
   readSnapshot(meta: SnapshotMeta): AsyncIterable<Uint8Array>;
   /**
-   * Called when the disk is full or has space again: writes are to be refused meanwhile. Called at
-   * once when it is full already.
+   * Registers a listener for when the disk fills up or has space again. Writes should be rejected
+   * while it is full. If the disk is already full, the listener is called immediately.
    */
   onSpace(listener: (state: 'full' | 'ok') => void): void;
   /**
-   * Called when the disk has failed for good, also when nothing is being saved (the next segment
-   * could not be prepared). The process must end.
+   * Registers a listener for permanent disk failure, after which the process must exit. This can
+   * happen with no save in progress, for example while preparing the next segment.
    */
   onFailure(listener: (error: unknown) => void): void;
-  /** For statistics. */
   readonly stats: StorageStats;
   close(): Promise<void>;
 }
@@ -74,7 +77,7 @@ export type StorageStats = {
   readonly lastSavedIndex: number;
 };
 
-/** Figures of the files for /metrics. */
+/** Disk metrics, exported on /metrics. */
 export type StorageMetrics = {
   readonly walFsyncs: Durations;
   readonly walBytes: Counter;

@@ -1,5 +1,5 @@
-// The append side of the log: one durable write at a time, in the order in which they were asked for.
-// A write without space is tried again; any other failure is final.
+// The write side of the WAL. Performs one durable write at a time, in the order requested. A write
+// that runs out of space is retried, and any other failure is permanent.
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
@@ -20,9 +20,9 @@ export type WalOptions = {
   readonly fs: DiskFs;
   readonly folder: string;
   readonly identity: Identity;
-  /** Of the last segment. */
+  /** The format level of the last segment. */
   readonly format: number;
-  /** Awaited before the first segment of a newer format, which older versions cannot read. */
+  /** Awaited before writing the first segment in a newer format, which older versions cannot read. */
   readonly beforeNewer: () => Promise<void>;
   readonly clock: Clock;
   readonly segmentBytes: number;
@@ -32,23 +32,23 @@ export type WalOptions = {
   readonly segments: readonly SegmentInfo[];
   readonly tail: { readonly offset: number; readonly sequence: number; readonly crc: number };
   readonly lastIndex: number;
-  /** The newest hard state and snapshot markers that the log holds; each new segment repeats them. */
+  /** The latest hard state in the log. Each new segment repeats it, along with the latest `markers`. */
   readonly hardState: HardState | undefined;
   readonly markers: readonly Marker[];
   readonly reserve: Reserve;
-  /** What it gives back: the size of a last segment on a full disk. */
+  /** The space that releasing the reserve frees, which limits the size of an emergency segment on a full disk. */
   readonly reserveBytes: number;
   readonly onSpace: (state: 'full' | 'ok') => void;
-  /** The log cannot go on; called also when nobody waits for a save. */
+  /** Called when the WAL fails permanently, even if no save is in progress. */
   readonly onFailure: (failure: StorageFailure) => void;
   readonly metrics?: StorageMetrics | undefined;
-  /** Throws when the log belongs to another process by now. */
+  /** Throws if another process now holds the log directory. */
   readonly confirmHeld?: (() => void) | undefined;
 };
 
-/** Markers that a new segment repeats; snapshots older than these are not relied on. */
+/** How many snapshot markers each new segment repeats. Recovery does not rely on older snapshots. */
 const markersKept = 8;
-/** A segment smaller than this is of no use. */
+/** The smallest segment that is worth creating. */
 const segmentBytesMin = 64 * 1024;
 
 export class Wal {
@@ -57,18 +57,18 @@ export class Wal {
   readonly #space: Space;
   #file: DiskFile;
   #format: number;
-  /** Bytes that the present segment was prepared with. */
+  /** The preallocated size of the current segment. */
   #capacity: number;
   #hardState: HardState | undefined;
   #knownMarkers: readonly Marker[];
-  /** Something was written since the start: a clean end writes one more record behind it. */
+  /** Whether anything was written since the log was opened. If so, a clean shutdown appends a closing record. */
   #written = false;
   #segments: SegmentInfo[];
   #offset: number;
   #sequence: number;
   #crc: number;
   #lastIndex: number;
-  /** The last write that was asked for; never rejects. */
+  /** The most recently enqueued write. Never rejects. */
   #last: Promise<unknown> = Promise.resolve();
   #failure: StorageFailure | undefined;
   #fsyncs = 0;
@@ -104,31 +104,32 @@ export class Wal {
   }
 
   /**
-   * Resolves when the batch is durable; rejects with StorageFailure. `format`: what a snapshot needs that takes
-   * effect with it.
+   * Resolves when the batch is durable, and rejects with StorageFailure. `format` is the level
+   * needed to read the snapshot that the batch installs, if any.
    */
   save(batch: SaveBatch, format = 0): Promise<void> {
     return this.#inTurn('waits', () => this.#writeBatch(batch, format));
   }
 
-  /** Writes that the snapshot of `marker` has taken effect. */
+  /** Appends a marker that commits a snapshot. */
   mark(marker: Marker): Promise<void> {
     return this.#inTurn('gives up', async () => {
-      // Without it the snapshot does not count, and the log keeps what it covers.
+      // The marker is optional. Without it, the snapshot is ignored and the log keeps the entries
+      // that it covers.
       await this.#write('gives up', recordType.snapshotMarker, encodeMarker(marker));
       this.#remember(marker);
     });
   }
 
-  /** Looks whether there is space for the next segment and for the reserve, unless that is known. */
+  /** Checks for space for the next segment and for the reserve, unless they already exist. */
   async lookForSpace(): Promise<void> {
     await this.#pipeline.look();
     await this.#space.look();
   }
 
   /**
-   * Removes segments that hold nothing at or above `index`, keeping at least `keepCount` of them. A crash may bring
-   * them back: then they go the next time.
+   * Deletes segments that have no entries at or above `index`, but keeps at least `keepCount`
+   * segments. The deletions are not synced. If a crash undoes them, the next purge repeats them.
    */
   async dropBefore(index: number, keep: number): Promise<void> {
     const { fs, folder } = this.#options;
@@ -138,8 +139,8 @@ export class Wal {
   }
 
   /**
-   * Writes one empty record behind the last one, which proves at the next start that whatever
-   * stands before it had been acknowledged: damage there is then no torn tail.
+   * Appends an empty record, then closes the log. At the next startup, that record proves that
+   * everything before it was acknowledged, so corruption there is not mistaken for a torn tail.
    */
   async close(): Promise<void> {
     this.#space.close();
@@ -152,7 +153,7 @@ export class Wal {
   async #writeEnd(): Promise<void> {
     const parts = encodeBatch({ hardState: this.#hardState, installed: undefined, runs: [] });
     const record = this.#encode(recordType.batch, parts);
-    // It proves something, but nobody waits for it.
+    // The closing record is best effort, because no client is waiting for it.
     if (this.#fits(record)) await this.#append('gives up', record).catch(() => undefined);
   }
 
@@ -219,14 +220,15 @@ export class Wal {
     this.#offset += bytes.length;
     this.#sequence += 1;
     this.#crc = crc;
-    // It may be full before anybody looks for space.
+    // Start preparing the next segment now, because this one may fill up before the next periodic
+    // space check.
     if (this.#offset > this.#capacity * (3 / 4)) this.#pipeline.beginFirst();
   }
 
   /**
-   * Begins the next segment. Its first records repeat hard state and markers, so that it stands on
-   * its own when the segments before it are removed. All of it is durable before the file gets its
-   * name: a crash in between leaves the old segment as the last one.
+   * Switches to a new segment. Its first records repeat the hard state and snapshot markers, so
+   * that it is self-contained once earlier segments are deleted. They are durable before the file
+   * is renamed into place, so a crash midway leaves the old segment as the last one.
    */
   async #roll(patience: Patience): Promise<void> {
     const { fs, folder, identity } = this.#options;
@@ -256,7 +258,7 @@ export class Wal {
       await this.#space.need(patience, () => fs.rename(temporary, join(folder, name)));
     } catch (error) {
       await file.close();
-      // What was taken is given up, so that somebody looks for space again.
+      // Discard the taken file and restart the pipeline, so that the space checks resume.
       if (error instanceof NoSpaceError) this.#pipeline.begin();
       throw error;
     }
@@ -272,7 +274,7 @@ export class Wal {
     this.#pipeline.begin();
   }
 
-  /** The prepared segment; on a full disk a smaller one in the place of the reserve. */
+  /** Takes the prepared segment. On a full disk, falls back to a smaller one that fits in the reserve's space. */
   async #takeSegment(): Promise<DiskFile> {
     const { segmentBytes, reserveBytes } = this.#options;
     let file = await this.#pipeline.take();

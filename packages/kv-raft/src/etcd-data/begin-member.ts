@@ -1,4 +1,5 @@
-// The first log of a member: the members of its cluster, or the data with which a new cluster begins.
+// Writes a new member's initial log, which holds either the cluster's initial members or the data
+// that seeds a new cluster.
 import { CodedError, errorMessage } from '@corral/kit';
 import type { Entry } from '@corral/raft';
 import type { ServerConfig } from '../config/config.js';
@@ -12,7 +13,7 @@ export class InitialDataError extends CodedError<'E_INITIAL_DATA'> {}
 type BeginConfig = Pick<ServerConfig, 'initialData' | 'bumpRevision' | 'enableV3'>;
 type MemberPlan = BootstrapPlan & { readonly kind: 'new' | 'join' };
 
-/** Rejects with InitialDataError or DiskError; there is no member then. */
+/** Rejects with InitialDataError or DiskError, in which case no member is created. */
 export async function beginMember(
   options: DataDirOptions,
   plan: MemberPlan,
@@ -57,7 +58,7 @@ async function beginWithData(
   logger.info('initializing the cluster from existing data', { path, v2Index: data.store.index });
 }
 
-/** One entry per first member, the same on all of them. */
+/** Builds one membership entry per initial member. The entries are identical on all members. */
 function firstLog(plan: MemberPlan): NewMember {
   const identity = { clusterId: plan.clusterId, memberId: plan.memberId };
   if (plan.kind === 'join') {

@@ -1,5 +1,6 @@
-// Data that people bring for a new cluster, from a real etcd or from Corral: read as a whole before anything of the
-// cluster is made, told in figures, and written as one copy with which all of its members begin.
+// Imports data from a real etcd or from Corral for a new cluster. The data is read completely
+// before any part of the cluster is created, summarized, and written as one copy from which all
+// members start.
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,28 +23,28 @@ import { emptyV3, writeEtcdMember } from './write-member.js';
 import type { NewEtcd } from './write-member.js';
 
 export type BroughtFacts = {
-  /** "etcd 3.5"; "etcd" where the data do not say which, and "Corral" for data of ours. */
+  /** The source of the data: for example "etcd 3.5", just "etcd" if the version is unknown, or "Corral". */
   readonly origin: string;
-  /** Of the v3 API; left out where nobody ever used it. */
+  /** Summary of the v3 data. Omitted if the v3 API was never used. */
   readonly v3?: {
     readonly keys: number;
     readonly revision: number;
     readonly leases: number;
     readonly users: number;
-    /** Requests need a password. */
+    /** Whether authentication is enabled. */
     readonly isGuarded: boolean;
   };
-  /** Of the v2 API; left out where it has nothing. */
+  /** Summary of the v2 data. Omitted if there are no v2 keys or users. */
   readonly v2?: { readonly keys: number; readonly users: number };
-  /** By their names: alarms are those of the old members. */
+  /** The names of the alarms that were not imported, because they refer to the old members. */
   readonly alarmsLeftOut: readonly string[];
 };
 
 export type BroughtData = {
   readonly facts: BroughtFacts;
-  /** Begins a folder that `--initial-data` takes. */
+  /** Writes a directory that can be passed to `--initial-data`. */
   readonly writeTo: (folder: string) => Promise<void>;
-  /** The data folder of a member that runs a real etcd, which has no keys of the v2 API then. */
+  /** Writes a data directory for a member that runs a real etcd. The v2 keys are not included. */
   readonly writeForEtcd: (folder: string, etcd: NewEtcd) => Promise<void>;
 };
 
@@ -51,9 +52,9 @@ type Tools = { readonly clock: Clock; readonly logger: Logger; readonly pid: num
 
 const alarmNames: readonly string[] = ['NONE', 'NOSPACE', 'CORRUPT'];
 
-/** Reads a snapshot, or the folder of a member that is stopped. Rejects with EtcdDataError. */
+/** Reads a snapshot, or the data directory of a stopped member. Rejects with EtcdDataError. */
 export async function bringData(path: string, tools: Tools): Promise<BroughtData> {
-  // A container may have none yet.
+  // The temp directory may not exist yet in a container.
   mkdirSync(tmpdir(), { recursive: true });
   const work = mkdtempSync(join(tmpdir(), 'corral-data-'));
   try {
@@ -62,7 +63,8 @@ export async function bringData(path: string, tools: Tools): Promise<BroughtData
     const before = isOfEtcd ? lastChange(place) : 0;
     if (isOfEtcd) refuseRunning({ dataDir: place });
     const data = await readInitialData(place, { skipsHash: false, ...tools });
-    // The locks of an etcd in a container cannot be seen.
+    // The file locks of an etcd in another container are not visible, so check for modifications as
+    // well.
     if (isOfEtcd && lastChange(place) !== before) {
       throw new EtcdDataError(
         'E_ETCD_RUNNING',
@@ -81,7 +83,7 @@ export async function bringData(path: string, tools: Tools): Promise<BroughtData
   }
 }
 
-/** Names what the user named, where the data were read at another place. */
+/** Rewrites an error to mention the path that the user gave instead of the temporary paths in `workDir`. */
 function inWordsOf(path: string, work: string, error: unknown): EtcdDataError {
   const code = error instanceof EtcdDataError ? error.code : 'E_ETCD_DAMAGED';
   const text = [join(work, 'member'), join(work, snapshotName), work].reduce(
@@ -134,7 +136,7 @@ function factsOfV3({ store, auth }: V3Machine): NonNullable<BroughtFacts['v3']> 
   };
 }
 
-/** Its ids are nobody's: each member of the new cluster gets its own. */
+/** Writes the data under placeholder IDs. Each member of the new cluster gets its own ID later. */
 async function write(
   { index, store, v3 }: InitialData,
   folder: string,

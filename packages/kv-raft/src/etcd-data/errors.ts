@@ -1,29 +1,32 @@
-// What can stand in the way of taking over the data of a real etcd. Nothing of it is ever changed, and
-// no message advises to delete any.
+// Errors in importing the data of a real etcd. The import never modifies that data, and no message
+// advises deleting it.
 import { WireError } from '@corral/etcd3';
 import { CodedError, errorMessage } from '@corral/kit';
 
 export type EtcdDataErrorCode =
-  /** There are no data where somebody named some. */
+  /** There is no data at the given path. */
   | 'E_ETCD_MISSING'
   /** Files cannot be read. */
   | 'E_ETCD_ACCESS'
-  /** A file is damaged, or one is missing. */
+  /** A file is corrupt or missing. */
   | 'E_ETCD_DAMAGED'
-  /** Written by a version whose data is not known here. */
+  /** The data was written by an unsupported etcd version. */
   | 'E_ETCD_VERSION'
-  /** It is one of several members, or a backup: who wants a cluster of one has to say so. */
+  /**
+   * The data is a backup or comes from a multi-member cluster, so the user must explicitly ask for
+   * a single-member cluster.
+   */
   | 'E_ETCD_MEMBERS'
-  /** The real etcd runs. */
+  /** The real etcd is still running. */
   | 'E_ETCD_RUNNING'
-  /** The real etcd went on writing after its data had been taken over. */
+  /** The real etcd wrote more data after the import. */
   | 'E_ETCD_CHANGED'
-  /** There is no good place for the new folder. */
+  /** There is no suitable location for the new directory. */
   | 'E_ETCD_PLACE';
 
 export class EtcdDataError extends CodedError<EtcdDataErrorCode> {}
 
-/** Says in words why a part of a file cannot be read. */
+/** Returns a readable reason for a failure to decode part of a file. */
 export function reasonOf(error: unknown): string {
   return error instanceof WireError ? error.reason : errorMessage(error);
 }

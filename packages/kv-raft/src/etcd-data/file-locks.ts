@@ -1,11 +1,12 @@
-// Does a process hold a lock on a file? Linux lists them, so that none has to be taken to find out.
+// Checks whether any process holds a lock on a file. It reads /proc/locks, so it does not have to
+// take the lock itself.
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 
-/** What the kernel says of an opened file, and the lists to find it in. */
+/** An open file's device and inode numbers, and the /proc files needed to look up its locks. */
 export type LockTexts = {
   readonly dev: number;
   readonly ino: number;
-  /** /proc/self/fdinfo of its descriptor. */
+  /** The contents of /proc/self/fdinfo for the file's descriptor. */
   readonly fdinfo: string;
   /** /proc/self/mountinfo */
   readonly mounts: string;
@@ -13,7 +14,7 @@ export type LockTexts = {
   readonly locks: string;
 };
 
-/** Throws where that cannot be told. */
+/** Throws if the lock state cannot be determined. */
 export function isLocked(path: string): boolean {
   const file = openSync(path, 'r');
   try {
@@ -34,8 +35,8 @@ export function listsLock({ dev, ino, fdinfo, mounts, locks }: LockTexts): boole
 }
 
 /**
- * The device of the whole file system, which the locks are listed by; `stat` tells that of a subvolume
- * on btrfs. Undefined where the mount is not seen, as in a chroot.
+ * Returns the device of the file's mount, which is what /proc/locks lists. On Btrfs, `stat` reports
+ * the subvolume's device instead. Returns undefined if the mount is not visible, as in a chroot.
  */
 function mountedDevice(fdinfo: string, mounts: string): readonly number[] | undefined {
   const mount = /^mnt_id:\s*(\d+)$/m.exec(fdinfo)?.[1] ?? '';
@@ -43,7 +44,7 @@ function mountedDevice(fdinfo: string, mounts: string): readonly number[] | unde
   return line?.split(' ')[2]?.split(':').map(Number);
 }
 
-/** As glibc's major() and minor() have it. */
+/** Splits a device number like glibc's major() and minor(). */
 function statDevice(dev: number): readonly number[] {
   return [Math.floor(dev / 256) % 4096, (dev % 256) + Math.floor(dev / 2 ** 20) * 256];
 }

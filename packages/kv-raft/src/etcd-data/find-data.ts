@@ -1,5 +1,5 @@
-// Finds the data that somebody names, as people save them: a snapshot, also one that gzip has packed, or the folder of
-// a member with or without what is around it. Nothing there is changed.
+// Locates the data at a user-supplied path, without modifying it. Accepts a snapshot (optionally
+// gzipped), a data directory, or a bare member directory.
 import {
   accessSync,
   closeSync,
@@ -21,7 +21,7 @@ import { describeLimit, errorMessage, systemErrorCode } from '@corral/kit';
 import { EtcdDataError } from './errors.js';
 import { snapshotName } from './initial-data.js';
 
-/** Archives, by the bytes at a place of theirs, and what makes files or folders of them. */
+/** Archive formats that the user must extract first, identified by the magic bytes at an offset. */
 const archives = [
   { name: 'zstd', at: 0, bytes: '28b52ffd' },
   { name: 'xz', at: 0, bytes: 'fd377a58' },
@@ -30,13 +30,16 @@ const archives = [
   { name: 'tar', at: 257, bytes: '7573746172' },
 ] as const;
 const gzip = '1f8b';
-/** A database has several pages. */
+/** The size of a bbolt page. A valid database has several, so a smaller file cannot be one. */
 const pageBytes = 4096;
-/** Enough to recognize an archive or a database. */
+/** Enough bytes to recognize an archive or a database. */
 const startBytes = 512;
 const mebibyte = 1024 * 1024;
 
-/** Gives what `readInitialData` takes. `workDir` is an empty folder, for as long as that reads. Rejects with EtcdDataError. */
+/**
+ * Returns a path that `readInitialData` accepts. `workDir` is an empty directory that must exist
+ * until that read is done. Rejects with EtcdDataError.
+ */
 export async function findData(path: string, work: string): Promise<string> {
   try {
     return statSync(path).isDirectory() ? findFolder(path, work) : await findSnapshot(path, work);
@@ -77,7 +80,7 @@ async function decompress(path: string, to: string): Promise<void> {
   });
 }
 
-/** Stops as soon as the stream cannot be a snapshot: a small gzip file can fill a disk. */
+/** Fails as soon as the stream cannot be a snapshot, because a small gzip file can expand to fill a disk. */
 async function* checkedSnapshot(
   path: string,
   chunks: AsyncIterable<Buffer>,
@@ -98,7 +101,7 @@ async function* checkedSnapshot(
   if (declaredMebibytes === undefined) refuseEmptyOrArchive(path, start);
 }
 
-/** The size that a snapshot declares, rounded up. Throws for anything else. */
+/** Returns the size that a snapshot's header declares, rounded up. Throws if `header` is not a snapshot header. */
 function mebibytesOf(path: string, start: Buffer): number {
   refuseEmptyOrArchive(path, start);
   const declared = declaredDatabaseSize(start);
@@ -106,7 +109,10 @@ function mebibytesOf(path: string, start: Buffer): number {
   return Math.ceil(declared / mebibyte);
 }
 
-/** A database file is longer than its pages in use: bbolt grows it in advance, and the header may be a commit old. */
+/**
+ * The limit has slack because a database file is larger than its used pages: bbolt grows the file
+ * in advance, and the header may be one commit old.
+ */
 function refuseOverlong(path: string, size: number, declaredMebibytes: number): void {
   const limit = (2 * declaredMebibytes + 64) * mebibyte;
   if (size <= limit) return;
@@ -160,10 +166,10 @@ function findFolder(path: string, work: string): string {
   throw noData(`${path} ${why}`, path);
 }
 
-/** All of its files can be read. */
+/** Checks that the member has a WAL and that all of its files are readable. */
 function checkMember(path: string, member: string): string {
   if (!existsSync(join(member, 'wal'))) {
-    // It lies elsewhere where etcd has --wal-dir.
+    // The WAL is stored elsewhere if etcd ran with --wal-dir.
     throw damaged(`${path} has no write-ahead log: ${join(member, 'wal')} does not exist`, path);
   }
   for (const folder of ['wal', 'snap'].map((name) => join(member, name)).filter(existsSync)) {

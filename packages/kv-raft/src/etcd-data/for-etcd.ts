@@ -1,6 +1,6 @@
-// Data for a new cluster of real etcds: those of the v3 API as the snapshot that its own `etcdctl snapshot
-// restore` takes, and the keys of the v2 API as the file that `etcdctl import` writes into a cluster. Or the data
-// folder of a member, with which an etcd starts.
+// Exports data for a new cluster of real etcd servers. The v3 data becomes a snapshot for
+// `etcdctl snapshot restore`, and the v2 keys become a file for `etcdctl import`. Alternatively,
+// writes a data directory from which etcd can start directly.
 import { open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, Logger } from '@corral/kit';
@@ -13,15 +13,18 @@ import { readInitialData } from './initial-data.js';
 import { emptyV3, writeEtcdMember } from './write-member.js';
 
 export type EtcdFiles = {
-  /** Undefined: there is nothing that the v3 API serves. */
+  /** Path of the v3 snapshot, or undefined if there is no v3 data. */
   readonly snapshot: string | undefined;
-  /** Undefined: the v2 API has no keys. Hidden ones have to be named for the import. */
+  /**
+   * The v2 key file, or undefined if there are no v2 keys. `hidden` lists the hidden keys, which
+   * must be named explicitly for the import.
+   */
   readonly v2Keys: { readonly path: string; readonly hidden: readonly string[] } | undefined;
-  /** The v2 API has users, which stay behind. */
+  /** Whether there are v2 users. They are not exported. */
   readonly hasV2Users: boolean;
 };
 
-/** `from`: as `readInitialData` takes it. `dir` is there. */
+/** `from` is any path that `readInitialData` accepts. `dir` must already exist. */
 export async function writeForEtcd(
   from: string,
   folder: string,
@@ -30,7 +33,7 @@ export async function writeForEtcd(
   const { store, v3 } = await readInitialData(from, { skipsHash: false, ...tools });
   const snapshot = v3 === undefined ? undefined : join(folder, 'snapshot.db');
   if (v3 !== undefined && snapshot !== undefined) await writeSnapshot(v3, snapshot);
-  // An import would give what is over a new life.
+  // Drop expired keys first, because importing them would bring them back.
   store.expire(tools.clock.wallTime());
   const all = [...store.nodes()];
   const hasV2Users = all.some(({ path }) => path.startsWith(`${usersPath}/`));
@@ -42,12 +45,12 @@ export async function writeForEtcd(
   return { snapshot, v2Keys: { path, hidden: hiddenIn(nodes) }, hasV2Users };
 }
 
-/** As an etcd has it that starts alone, without a flag for its addresses. */
+/** The name and peer URLs of a single etcd that is started without any address flags. */
 const alone = { name: 'default', peerUrls: ['http://localhost:2380'] };
 
 /**
- * Begins the data folder of a cluster of one. The v2 API stays behind: gives the paths of its topmost keys. `token` is
- * that of no other cluster.
+ * Writes the data directory of a single-member cluster. The v2 keys are not included, and their
+ * top-level paths are returned. `token` must be unique to this cluster.
  */
 export async function writeEtcdFolder(
   from: string,
@@ -78,14 +81,14 @@ async function writeSnapshot(v3: V3Machine, path: string): Promise<void> {
   }
 }
 
-/** As the snapshot of an etcd 0.4 has it. */
+/** A node in the snapshot format of etcd 0.4. */
 type SavedNode = {
   readonly Value?: string;
   readonly ExpireTime?: string;
   readonly Children?: Record<string, SavedNode>;
 };
 
-/** Keys alone are imported, so each of them expires with its directories. */
+/** The import only copies keys, so each key gets the earliest expiration of itself and its parent directories. */
 function treeOf(nodes: readonly PlainNode[]): SavedNode {
   const root = { Children: noChildren(), soonest: Infinity };
   const folders = new Map([[keysPrefix, root]]);
@@ -102,7 +105,7 @@ function treeOf(nodes: readonly PlainNode[]): SavedNode {
   return { Children: root.Children };
 }
 
-/** A key can be called `__proto__`. */
+/** Uses a null prototype, because a key may be named `__proto__`. */
 function noChildren(): Record<string, SavedNode> {
   return Object.create(null) as Record<string, SavedNode>;
 }

@@ -1,5 +1,6 @@
-// The data with which a new cluster begins: those of a snapshot, or all that the folder of a member holds, or
-// a backup of one. All members have to read the same; the id of their cluster tells those that did not.
+// Reads the data that seeds a new cluster, from a snapshot, a member's data directory or a backup.
+// All members must read the same data. The cluster ID is derived from it, which exposes a member
+// that did not.
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseReader } from '@corral/etcd3';
@@ -22,31 +23,31 @@ import { EtcdState, nameOf, readEtcdData, releaseOf } from './state.js';
 import { readV3Data } from './v3-data.js';
 
 export type InitialData = {
-  /** The place in the log up to which the data count; leases know places in it. */
+  /** The last log index that the data reflects. It is preserved because leases refer to log indexes. */
   readonly index: number;
   /** Keys, users and roles of the v2 API. */
   readonly store: Store;
-  /** Those in `store`: nobody yet. */
+  /** The member registry in `store`, which is initially empty. */
   readonly members: Members;
-  /** Undefined: the v3 API was never used. */
+  /** Undefined if the v3 API was never used. */
   readonly v3: V3Machine | undefined;
-  /** "etcd 3.5"; "etcd" where the data do not say which, and "Corral" for data of ours. */
+  /** The source of the data: for example "etcd 3.5", just "etcd" if the version is unknown, or "Corral". */
   readonly origin: string;
 };
 
 type Tools = { readonly clock: Clock; readonly logger: Logger };
 
-/** Beside a backup: the keys of the v3 API, in place of those that the backup has. */
+/** A v3 snapshot with this name in a backup directory replaces the backup's own v3 keys. */
 export const snapshotName = 'snapshot.db';
 
 export type InitialDataOptions = {
-  /** A snapshot may lack its hash, or have a wrong one. */
+  /** Whether to accept a snapshot with a missing or wrong hash. */
   readonly skipsHash: boolean;
-  /** So many revisions of the v3 API are left out, so that watches of the old cluster's clients end. */
+  /** How many v3 revisions to skip, so that watches held by the old cluster's clients are canceled. */
   readonly bumpRevision?: number;
 };
 
-/** `path`: a snapshot or a folder, which may be in use. Rejects with what is wrong. */
+/** Reads a snapshot or a data directory, which may be in use. Rejects if it cannot be read. */
 export async function readInitialData(
   path: string,
   { skipsHash, bumpRevision = 0, ...tools }: Tools & InitialDataOptions,
@@ -75,7 +76,7 @@ function originOf(snapshot: string): string {
   return nameOf({ version: releaseOf(database.clusterVersion()) });
 }
 
-/** The state with which the member of `plan` begins. */
+/** Builds the initial state for the member described by `plan`. */
 export function contentFor(
   { index, store, members, v3 }: InitialData,
   plan: BootstrapPlan & { readonly kind: 'new' },
@@ -93,7 +94,7 @@ function nothing(): InitialData {
   return { index: 0, store, members, v3: undefined, origin: 'etcd' };
 }
 
-/** Nothing is left of the cluster but its data. */
+/** Reads a data directory, and drops the old cluster's membership and version. */
 async function readFolder(dataDir: string, tools: Tools): Promise<InitialData> {
   const data = await (isEtcdData({ dataDir }) ? readEtcd : readOwn)(dataDir, tools);
   for (const name of ['members', 'removed_members', 'version']) {
@@ -112,7 +113,7 @@ async function readEtcd(dataDir: string, { clock, logger }: Tools): Promise<Init
   return { index, store: state.store, members: state.members, v3, origin: nameOf(data) };
 }
 
-/** Every entry of the log counts, as in a backup. */
+/** Applies every log entry, even those not known to be committed, as a backup does. */
 async function readOwn(dataDir: string, { clock, logger }: Tools): Promise<InitialData> {
   const { snapshot, entries } = await readMember({ from: { dataDir } }, logger);
   const v3 = new V3Machine({ clock, defer: (run) => run() });
@@ -122,7 +123,7 @@ async function readOwn(dataDir: string, { clock, logger }: Tools): Promise<Initi
     if (entry.index > state.appliedIndex) state.apply(entry);
     while (state.isBusy) state.continue();
   }
-  // They are those of the old members.
+  // Clear the alarms, which refer to the old members.
   v3.alarms.restore(new Alarms().encode());
   const { appliedIndex: index, store, members, hasV3 } = state;
   return { index, store, members, v3: hasV3 ? v3 : undefined, origin: 'Corral' };

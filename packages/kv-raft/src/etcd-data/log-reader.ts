@@ -1,5 +1,5 @@
-// The write-ahead log of a real etcd, read and never changed. FORMAT.md tells its bytes. Whether a bad
-// record is a torn tail or damage is judged as etcd does it.
+// Reads the write-ahead log of a real etcd without modifying it. FORMAT.md describes the format. A
+// bad record is classified as a torn tail or as corruption by the same rules as in etcd.
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MessageType, int, partsOf, uid, uint } from '@corral/etcd3';
@@ -20,11 +20,11 @@ export type EtcdLog = {
   readonly memberId: string;
   readonly clusterId: string;
   readonly term: number;
-  /** The last entry that was known to be committed. */
+  /** The index of the last entry known to be committed. */
   readonly commit: number;
-  /** Without a gap from the asked one on. */
+  /** The contiguous entries after the requested index. */
   readonly entries: readonly EtcdEntry[];
-  /** Where a crash cut off a record that was never acknowledged. */
+  /** The location of a record that was torn by a crash and never acknowledged, if there is one. */
   readonly torn: { readonly path: string; readonly offset: number } | undefined;
 };
 
@@ -48,7 +48,7 @@ const lengthBytes = 8;
 const sectorBytes = 512;
 const nothing = Buffer.alloc(0);
 
-/** Reads the entries behind `afterIndex`. Throws EtcdDataError on damage. */
+/** Reads the entries after `afterIndex`. Throws EtcdDataError if the log is corrupt. */
 export async function readEtcdLog(folder: string, after: number): Promise<EtcdLog> {
   const segments = await segmentsFrom(folder, after);
   const state: State = {
@@ -93,11 +93,11 @@ export async function readEtcdLog(folder: string, after: number): Promise<EtcdLo
   };
 }
 
-/** What to do about damage. */
+/** Recovery advice that is appended to error messages about corrupt data. */
 export const advice =
   '. Nothing was changed. Use the data directory of another member, or a backup';
 
-/** The segments that hold what comes behind `afterIndex`. */
+/** Lists the segments that hold the entries after `afterIndex`. */
 async function segmentsFrom(folder: string, after: number): Promise<readonly Segment[]> {
   const all = (await readdir(folder)).sort().flatMap((name) => {
     const parsed = parseSegmentName(name);
@@ -124,7 +124,7 @@ function readSegment(bytes: Buffer, path: string, state: State, isLast: boolean)
   while (offset < bytes.length) {
     const begin = offset + lengthBytes;
     const { length, padding } = readLength(bytes, offset);
-    // Space that was reserved for later records.
+    // The rest of the file is preallocated space.
     if (length === 0 && begin <= bytes.length) return undefined;
     const end = begin + length + padding;
     try {
@@ -146,7 +146,10 @@ function readSegment(bytes: Buffer, path: string, state: State, isLast: boolean)
   return undefined;
 }
 
-/** The low 56 bits are the length. With the highest bit set, the low three of its byte are padding. */
+/**
+ * Decodes a record's length field. The low 56 bits are the length. If the top bit is set, the low
+ * three bits of the top byte are the number of padding bytes.
+ */
 function readLength(
   bytes: Buffer,
   offset: number,
@@ -160,7 +163,7 @@ function readLength(
 function applyRecord(record: Buffer, state: State): void {
   const { type, crc: wanted } = recordHead.decode(record);
   if (type === recordType.crc) {
-    // Begins each segment, with the checksum that the one before ended with.
+    // Each segment starts with a CRC record that holds the final checksum of the previous segment.
     if (state.crc !== 0 && wanted !== state.crc)
       throw new Error('it does not continue the previous log file');
     state.crc = wanted;
@@ -176,7 +179,7 @@ function applyRecord(record: Buffer, state: State): void {
   state.crc = crc;
 }
 
-/** A later entry replaces those from its index on: another leader had written them. */
+/** Appends an entry, replacing any entries from its index on, which an earlier leader wrote. */
 function addEntry(entry: Buffer, state: State): void {
   const { type, term, index } = entryHead.decode(entry);
   const place = index - state.after - 1;
@@ -186,7 +189,7 @@ function addEntry(entry: Buffer, state: State): void {
   state.entries.push({ index, term, type, data: partsOf(entry).get(4) ?? nothing });
 }
 
-/** A crash leaves whole sectors that were never written: they hold zeros. */
+/** Detects a torn write. A crash leaves entire sectors unwritten, and those contain only zeros. */
 function hasEmptySector(bytes: Buffer, from: number, to: number): boolean {
   for (let at = from; at < to;) {
     const end = Math.min(to, at - (at % sectorBytes) + sectorBytes);

@@ -1,11 +1,14 @@
-// Reads a log file or a .snap file of a real etcd, which has to fit into memory.
+// Reads a WAL or .snap file of a real etcd into memory, up to a size limit.
 import { TooLargeError, readLimited } from '@corral/kit';
 import { EtcdDataError } from './errors.js';
 
-/** etcd starts a new log file at 64 MB. */
+/** Well above the 64 MB at which etcd starts a new WAL file. */
 const bytesMax = 1024 ** 3;
 
-/** Throws EtcdDataError above the limit, or the system's error. `advice` ends the message. */
+/**
+ * Throws EtcdDataError, with `advice` appended to its message, if the file is too large. System
+ * errors are passed through.
+ */
 export async function readMemberFile(path: string, advice = ''): Promise<Buffer> {
   try {
     return await readLimited(path, bytesMax);

@@ -1,5 +1,6 @@
-// A member of ours that begins with the data of a real etcd: one snapshot in a directory of its own,
-// and a cluster of one with new ids, which nobody in the old cluster takes for a member.
+// Creates a Corral member from the data of a real etcd. The member starts from one snapshot in its
+// own directory, as a single-member cluster with new IDs, so the old cluster cannot mistake it for
+// one of its members.
 import type { MembershipChange, SnapshotMeta } from '@corral/raft';
 import type { SnapshotInProgress, Store } from '@corral/store';
 import { beginStateSnapshot } from '../disk/state-snapshot.js';
@@ -16,8 +17,8 @@ import type { EtcdData } from './state.js';
 const chunkBytes = 1024 * 1024;
 
 /**
- * Writes it into the directory of `options`, which is there as a whole or not at all. `peerUrls` are
- * for data that does not tell this member's own; `token` makes the ids unlike any other's.
+ * Atomically creates the member in `options.dataDir`. `peerUrls` is the fallback if the data does
+ * not include this member's own URLs. `token` makes the new IDs unique.
  */
 export async function createFromEtcd(
   options: DataDirOptions,
@@ -41,7 +42,7 @@ export type FirstContent = {
   readonly v3: Pick<Machine, 'beginSnapshot'> | undefined;
 };
 
-/** Begins a member whose log has one snapshot, of these stores. */
+/** Creates a member whose log consists of a single snapshot of `content`. */
 export async function beginWith(options: DataDirOptions, content: FirstContent): Promise<void> {
   const { identity, meta } = content;
   const chunks = snapshotOf(content);
@@ -49,7 +50,7 @@ export async function beginWith(options: DataDirOptions, content: FirstContent):
   await createMember(options, { identity, hardState, snapshot: { meta, chunks }, entries: [] });
 }
 
-/** Equal content has equal chunks. */
+/** Deterministic: equal content produces equal chunks. */
 export function snapshotOf({
   meta,
   store,
@@ -60,13 +61,13 @@ export function snapshotOf({
   return chunksOf(beginStateSnapshot(state, store.beginSnapshot(), more));
 }
 
-/** The change by which a member is there from the start. */
+/** Builds the membership change that adds an initial member. */
 export function joined(node: string, peerUrls: readonly string[]): MembershipChange {
   const context = encodeChangeContext({ peerUrls, session: 0, sequence: 0 });
   return { kind: 'add', node, context };
 }
 
-/** The member whose folder it was; a backup has none. */
+/** Returns the member that owned the data directory, or undefined for a backup. */
 export function ownMember({ members, memberId: own }: EtcdData): Member | undefined {
   return members.find(({ id }) => id === own);
 }

@@ -1,11 +1,11 @@
-// Does a data directory hold the data of a real etcd? Asked at every start, so it looks at a few bytes
-// and leaves the rest to take-over.ts, which is loaded when the answer is yes.
+// Detects whether a data directory belongs to a real etcd. This runs at every startup, so it only
+// reads a few bytes. The rest is left to take-over.ts, which is loaded only when needed.
 import { closeSync, existsSync, openSync, readSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseSegmentName } from '../disk/segment.js';
 import type { MemberFolders } from '../disk/data-dir.js';
 
-/** Every log of etcd begins with a record of type 4, a checksum, whose length is in the first byte. */
+/** Every etcd WAL starts with a CRC record (type 4), whose length is in the first byte. */
 const firstRecord = { lengthMost: 8, offset: 8, bytes: Buffer.from([0x08, 0x04, 0x10]) } as const;
 
 export function isEtcdData({ dataDir, walDir }: MemberFolders): boolean {
@@ -17,12 +17,15 @@ export function isEtcdData({ dataDir, walDir }: MemberFolders): boolean {
       .find((name) => parseSegmentName(name) !== undefined);
     return first !== undefined && beginsLikeEtcd(join(folder, first));
   } catch {
-    // Whoever opens it next says why that fails.
+    // The error is reported later, when the directory is opened.
     return false;
   }
 }
 
-/** Where a member of ours goes on with the data of a real etcd: beside it, which stays as it is. */
+/**
+ * Returns the directories that a real etcd's data is imported into. They are siblings of the
+ * originals, which are left unchanged.
+ */
 export function besideEtcd({ dataDir, walDir }: MemberFolders): MemberFolders {
   const beside = (path: string): string => `${resolve(path)}.corral`;
   return { dataDir: beside(dataDir), walDir: walDir === undefined ? undefined : beside(walDir) };

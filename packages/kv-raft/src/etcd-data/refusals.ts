@@ -1,4 +1,5 @@
-// When the data of a real etcd is not taken over, and what to do then.
+// Checks that can reject the import of a real etcd's data. Each error tells the user what to do
+// instead.
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
@@ -14,7 +15,7 @@ import { readEtcdRequest } from './requests.js';
 import { memberFolders, nameOf } from './state.js';
 import type { EtcdData } from './state.js';
 
-/** The commands by which a folder somewhere else is begun. */
+/** Returns instructions for importing the data into a different location. */
 export function elsewhere({ dataDir, walDir }: MemberFolders): string {
   const wal = walDir === undefined ? '' : ` --wal-dir ${walDir}`;
   return (
@@ -24,7 +25,10 @@ export function elsewhere({ dataDir, walDir }: MemberFolders): string {
   );
 }
 
-/** A folder that is mounted (a volume) has something else beside it, which may not last. */
+/**
+ * Rejects a directory that is a mount point, such as a volume. Its sibling would be on another file
+ * system, which may not be persistent.
+ */
 export function refuseOtherDisk(folders: MemberFolders): void {
   for (const path of [folders.dataDir, folders.walDir]) {
     if (path === undefined) continue;
@@ -39,7 +43,7 @@ export function refuseOtherDisk(folders: MemberFolders): void {
   }
 }
 
-/** Both would take writes, and the other's would be missing here. */
+/** If etcd kept running, both servers would accept writes, and etcd's would be missing from the import. */
 export function refuseRunning(folders: MemberFolders): void {
   if (!isInUse(memberFolders(folders).wal)) return;
   throw new EtcdDataError(
@@ -50,7 +54,7 @@ export function refuseRunning(folders: MemberFolders): void {
   );
 }
 
-/** Each member of a cluster would begin a cluster of its own. */
+/** Rejects backups and data from a multi-member cluster, where each member would start a separate cluster. */
 export function refuseMembers(dataDir: string, data: EtcdData): void {
   const own = ownMember(data);
   const others = data.members
@@ -80,14 +84,14 @@ export function refuseMembers(dataDir: string, data: EtcdData): void {
   );
 }
 
-/** Whose log had come how far when its data was taken over. */
+/** Records which etcd member was imported, and up to which point in its log. Stored as JSON. */
 export type TakenOver = {
   readonly memberId: string;
-  /** Its last entry. */
+  /** The index of the last imported entry. */
   readonly index: number;
-  /** When its newest file had changed last; the same time later saves reading it. */
+  /** The mtime of the newest WAL file. While it is unchanged, the log does not have to be read again. */
   readonly changedAt: number | undefined;
-  /** With the keys of the v3 API, where there were any. */
+  /** Whether the import included v3 data. */
   readonly hasV3?: boolean;
 };
 
@@ -96,7 +100,7 @@ export function takenOver(from: MemberFolders, { memberId, index, v3 }: EtcdData
   return { memberId, index, changedAt, hasV3: v3 !== undefined };
 }
 
-/** What a real etcd took after its data had been taken over is missing in the new folder. */
+/** Rejects if the real etcd accepted writes after the import, because the new directory does not have them. */
 export async function refuseChanged(
   from: MemberFolders,
   dataDir: string,
@@ -108,7 +112,7 @@ export async function refuseChanged(
   try {
     change = await changeSince(from, taken);
   } catch (error) {
-    // The original may go once its data is here.
+    // The user may delete the original directory after the import.
     if (systemErrorCode(error) === 'ENOENT') return;
     logger.warn(
       `cannot determine whether a real etcd wrote to ${from.dataDir} after its data was ` +
@@ -146,7 +150,7 @@ async function changeSince(from: MemberFolders, taken: TakenOver): Promise<strin
   }
 }
 
-/** etcd drops the beginning of its log in time. Then the names of the files tell how far it came. */
+/** etcd eventually purges the start of its log. The file names then still show whether it advanced past `index`. */
 function hasFilesBehind(from: MemberFolders, index: number): boolean {
   const { wal, snap } = memberFolders(from);
   return (
@@ -163,7 +167,7 @@ function namesIn(folder: string): readonly string[] {
   }
 }
 
-/** Undefined where there is no log. */
+/** Returns undefined if there is no log. */
 function lastChange(walFolder: string): number | undefined {
   try {
     const newest = logFiles(walFolder).at(-1);
@@ -178,7 +182,7 @@ function logFiles(walFolder: string): readonly string[] {
   return names.sort().map((name) => join(walFolder, name));
 }
 
-/** A running etcd holds locks on the files of its log. */
+/** A running etcd holds locks on its WAL files. */
 function isInUse(walFolder: string): boolean {
   try {
     return logFiles(walFolder).some(isLocked);

@@ -1,12 +1,12 @@
-// What an entry of etcd's log asks for. A v2 request lies in it as such, or inside the request that
-// etcd 3 wraps around those of both APIs.
+// Decodes the request in an etcd log entry. A v2 request is stored either directly, or inside the
+// wrapper that etcd 3 uses for both APIs.
 import { MessageType, bool, id, inner, list, partsOf, text, uid, uint } from '@corral/etcd3';
 import type { MessageOf } from '@corral/etcd3';
 import type { Command } from '@corral/store';
 import { clusterVersionCommand, publishCommand, saysNothing } from '../member/members.js';
 import { EtcdDataError } from './errors.js';
 
-/** Undefined for what does not change the v2 store. */
+/** Undefined for an entry that does not change the v2 store. */
 export type EtcdRequest = Command | { readonly kind: 'v3' } | undefined;
 
 const v2Request = new MessageType('Request', {
@@ -16,7 +16,7 @@ const v2Request = new MessageType('Request', {
   dir: bool(5),
   prevValue: text(6),
   prevIndex: uint(7),
-  /** A list, since a missing one is not the same as false. */
+  /** Decoded as a list, to distinguish a missing field from false. */
   prevExist: list(bool(8)),
   expiration: id(9),
   recursive: bool(12),
@@ -25,7 +25,7 @@ const v2Request = new MessageType('Request', {
 });
 const methods: readonly string[] = ['POST', 'PUT', 'DELETE', 'QGET', 'SYNC'];
 
-/** What etcd 2.0 to 3.4 set below "/0" of the v2 store has requests of its own since 3.5. */
+/** Since 3.5, etcd has dedicated requests for the cluster data that 2.0 to 3.4 set under "/0" in the v2 store. */
 const clusterFields = { setVersion: 1300, publish: 1301 } as const;
 const setVersion = new MessageType('ClusterVersionSetRequest', { version: text(1) });
 const attributes = new MessageType('Attributes', { name: text(1), clientUrls: list(text(2)) });
@@ -34,8 +34,9 @@ const publish = new MessageType('ClusterMemberAttrSetRequest', {
   attributes: inner(2, () => attributes),
 });
 /**
- * All fields of requests up to etcd 3.7, from and to: id, v3 API, header, users and roles, cluster (with
- * downgrades, which change no data), and a question whether an older version understands the log.
+ * The ranges of request field numbers known up to etcd 3.7: ID and v3 API, header, users and roles,
+ * cluster (including downgrades, which change no data), and a probe for whether an older version
+ * understands the log.
  */
 const knownFields = [
   [1, 11],
@@ -45,12 +46,13 @@ const knownFields = [
   [9900, 9900],
 ] as const;
 
-/** Throws EtcdDataError for requests of newer versions. */
+/** Throws EtcdDataError for a request from a newer etcd version. */
 export function readEtcdRequest(data: Buffer): EtcdRequest {
-  // A new leader's first entry.
+  // A new leader appends an empty entry.
   if (data.length === 0) return undefined;
   const parts = partsOf(data);
-  // Field 2 is the name of a method, or a whole request: no method's name is one.
+  // Field 2 is either a v2 method name or an embedded v2 request. No method name is a valid encoded
+  // request.
   const second = parts.get(2);
   if (second !== undefined) {
     const isMethod = methods.includes(second.toString('latin1'));
@@ -83,7 +85,7 @@ function clusterCommand(parts: ReadonlyMap<number, Buffer>): Command | undefined
   });
 }
 
-/** As etcd decides which operation of its store a request means. */
+/** Maps a v2 request to a store operation, by the same rules as etcd. */
 function toCommand(request: MessageOf<typeof v2Request>): Command | undefined {
   const { method, path, value, dir, recursive, prevIndex, refresh } = request;
   const prevExist = request.prevExist.at(-1);
@@ -110,7 +112,7 @@ function toCommand(request: MessageOf<typeof v2Request>): Command | undefined {
   }
 }
 
-/** etcd counts nanoseconds; 0 is no time. */
+/** etcd stores times in nanoseconds, with 0 meaning unset. */
 function epochMs(nanoseconds: bigint): number | undefined {
   return nanoseconds === 0n ? undefined : Number(nanoseconds) / 1e6;
 }

@@ -1,4 +1,5 @@
-// `etcd2 restore`: what `etcdctl snapshot restore` runs. Its flags are those of the original.
+// The `etcd2 restore` command, which `etcdctl snapshot restore` runs. It takes the same flags as
+// the original.
 import {
   errorMessage,
   goFlagsMessage,
@@ -24,7 +25,7 @@ const names = [
 const compacted = 'mark-compacted';
 const skipHash = 'skip-hash-check';
 
-/** Gives the exit code: 0, 1 (could not), 2 (wrong command line). */
+/** Returns the exit code: 0 on success, 1 if the restore failed, 2 for a usage error. */
 export async function runRestore(
   words: readonly string[],
   stderr: (text: string) => void,
@@ -80,7 +81,10 @@ export async function runRestore(
   }
 }
 
-/** Both belong together, as in etcd: revisions that are left out cannot be read. */
+/**
+ * As in etcd, --bump-revision and --mark-compacted must be used together, because the skipped
+ * revisions cannot be read.
+ */
 function problemOfBump(text: string, isCompacted: boolean): string | undefined {
   const most = 2 ** 52;
   if (!/^\d+$/.test(text) || Number(text) > most) {

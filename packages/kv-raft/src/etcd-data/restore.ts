@@ -1,6 +1,6 @@
-// `etcdctl snapshot restore`: the file that `snapshot save` wrote, or the data folder of a member, of this store
-// or a real etcd, becomes the data folder of one member of a new cluster. Every member restores the same one, and
-// so begins with the same state.
+// Implements `etcdctl snapshot restore`. It turns a file from `snapshot save`, or the data
+// directory of a Corral or real etcd member, into the data directory of one member of a new
+// cluster. All members restore from the same source, so they start with the same state.
 import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock, Logger } from '@corral/kit';
@@ -15,7 +15,7 @@ import type { InitialDataOptions } from './initial-data.js';
 import { beginWith } from './new-member.js';
 
 export type RestoreOptions = InitialDataOptions & {
-  /** The snapshot, or the data folder of a member or a backup of one, which may be in use. */
+  /** A snapshot, a backup, or a member's data directory, which may be in use. */
   readonly path: string;
   readonly config: Pick<
     ServerConfig,
@@ -34,7 +34,7 @@ export type RestoreOptions = InitialDataOptions & {
 const hashBytes = 32;
 const sectorBytes = 512;
 
-/** Overwrites nothing, and leaves nothing behind when it fails. */
+/** Never overwrites existing data, and cleans up after a failure. */
 export async function restoreSnapshot(options: RestoreOptions): Promise<Identity> {
   const { path, skipsHash, bumpRevision = 0, config, clock, logger, pid } = options;
   const { dataDir, walDir, initialCluster, initialClusterToken } = config;
@@ -49,7 +49,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Identity
   const folders = { dataDir, walDir, clock, logger, pid };
   const claim = await holdDataDir(folders);
   try {
-    // Another restore may have been quicker.
+    // A concurrent restore may have finished first.
     if (inspectDataDir(dataDir).content !== 'empty') throw usedError('data-dir', dataDir);
     await beginWith(folders, content).catch((error: unknown) => {
       rmSync(join(dataDir, 'member.tmp'), { recursive: true, force: true });

@@ -1,4 +1,4 @@
-// The snapshots of a real etcd: the newest that is whole, and the v2 store in it as plain content.
+// Finds the newest intact snapshot of a real etcd, and converts the v2 store in it to `PlainContent`.
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MessageType, inner, partsOf, text, uint } from '@corral/etcd3';
@@ -15,7 +15,7 @@ export type EtcdSnapshot = {
   readonly content: PlainContent;
 };
 
-/** Undefined where there is none. One that is damaged is passed over, as etcd does. */
+/** Returns undefined if there is no snapshot. Like etcd, skips corrupt snapshots. */
 export async function newestEtcdSnapshot(
   folder: string,
   logger: Logger,
@@ -26,7 +26,8 @@ export async function newestEtcdSnapshot(
     try {
       return readSnapshot(await readMemberFile(path));
     } catch (error) {
-      // Too large, not damaged: an older one would only lead to a misleading error about the log.
+      // The file is too large rather than corrupt. Falling back to an older snapshot would only
+      // cause a misleading error about the log.
       if (error instanceof EtcdDataError) throw error;
       const text = 'an etcd snapshot is damaged; trying the previous one';
       logger.warn(text, { path, error: reasonOf(error) });
@@ -64,7 +65,7 @@ type NodeJson = {
   /** Null for files. */
   readonly Children: Readonly<Record<string, NodeJson>> | null;
 };
-/** A ring of `Capacity` places. */
+/** A ring buffer with `Capacity` slots. */
 type QueueJson = {
   readonly Events: readonly (EventJson | null)[];
   readonly Size: number;
@@ -96,7 +97,7 @@ function readStore(text: string): PlainContent {
   };
 }
 
-/** Directories come before what is in them. */
+/** Yields each directory before its children. */
 function* nodesFrom(root: NodeJson): Generator<PlainNode> {
   const waiting = [root];
   for (let node = waiting.pop(); node !== undefined; node = waiting.pop()) {
@@ -136,7 +137,7 @@ function viewOf(view: ViewJson): NodeView {
   return { key, value, dir, expiration: expires, nodes: undefined, modifiedIndex, createdIndex };
 }
 
-/** Go's text of a time, to the microsecond; its zero stands for none. */
+/** Parses a Go timestamp to epoch milliseconds with microsecond precision. Go's zero time means unset. */
 function epochMs(time: string): number | undefined {
   if (time.startsWith('0001-')) return undefined;
   const fraction = /\.\d+/.exec(time)?.[0] ?? '';

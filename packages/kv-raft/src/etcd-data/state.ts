@@ -1,5 +1,5 @@
-// The v2 store of a real etcd as its own log makes it: the newest snapshot and the entries behind it,
-// applied by etcd's rules.
+// Rebuilds the v2 store of a real etcd by loading its newest snapshot and applying the later log
+// entries according to etcd's rules.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseError, DatabaseReader, MessageType, int, text, uid } from '@corral/etcd3';
@@ -22,7 +22,7 @@ import { newestEtcdSnapshot } from './snapshot-reader.js';
 
 export type EtcdFolders = { readonly dataDir: string; readonly walDir?: string | undefined };
 
-/** Where the log and the snapshots of a member lie. */
+/** Returns the paths of a member's WAL and snapshot directories. */
 export function memberFolders({ dataDir, walDir }: EtcdFolders): {
   readonly wal: string;
   readonly snap: string;
@@ -31,7 +31,7 @@ export function memberFolders({ dataDir, walDir }: EtcdFolders): {
   return { wal: walDir ?? join(member, 'wal'), snap: join(member, 'snap') };
 }
 
-/** The newest version whose data is known here. */
+/** The newest etcd version whose data Corral can read. */
 const newest = { major: 3, minor: 7 } as const;
 const throughApi =
   '. Nothing was changed. Copy the keys through the API of that etcd (etcdctl make-mirror)';
@@ -46,7 +46,7 @@ const changeType = { add: 0, remove: 1, update: 2, addLearner: 3 } as const;
 export class EtcdState {
   readonly store = new Store({ namespaces: [clusterPrefix, keysPrefix], historyMax });
   readonly members = new Members(this.store);
-  /** Requests of the v3 API, which has a store of its own. */
+  /** The number of v3 requests seen. They are not applied here, because the v3 API has a separate store. */
   v3Requests = 0;
 
   apply(entry: EtcdEntry): void {
@@ -66,13 +66,13 @@ export class EtcdState {
     }
   }
 
-  /** What a member publishes of itself after its removal does not count. */
+  /** Attributes that a member publishes after its removal are ignored. */
   #isOfNobody({ path }: Exclude<Command, { readonly kind: 'expire' }>): boolean {
     const id = /^\/0\/members\/([0-9a-f]{1,16})\/attributes$/.exec(path)?.[1];
     return id !== undefined && this.members.get(id) === undefined;
   }
 
-  /** A change that contradicts the members has no effect, as in etcd. */
+  /** As in etcd, a change that conflicts with the current membership has no effect. */
   #applyChange({ type, nodeId, context }: MessageOf<typeof confChange>): void {
     const node = nodeId.toString(16);
     const known = this.members.get(node);
@@ -109,36 +109,36 @@ export class EtcdState {
 
 export type EtcdData = {
   readonly state: EtcdState;
-  /** The member whose folder it is. A backup has an id that is no member's. */
+  /** The member that owns the directory. In a backup, this ID matches none of the members. */
   readonly memberId: string;
   readonly members: readonly Member[];
-  /** "3.4", or undefined where the data does not say it. */
+  /** The cluster version, such as "3.4", or undefined if the data does not record it. */
   readonly version: string | undefined;
-  /** The last entry that is in it. */
+  /** The index of the last applied entry. */
   readonly index: number;
   readonly term: number;
-  /** Entries that were not known to be committed, which are in it too. */
+  /** The number of applied entries that were not known to be committed. */
   readonly keptUncommitted: number;
-  /** That of the v3 API, where there is any and it was asked for. */
+  /** The v3 state, if there is v3 data and the caller passed `readV3`. */
   readonly v3: V3Machine | undefined;
 };
 
-/** Reads the database of the v3 API at a path, and what the log has beyond it. */
+/** Reads the v3 database at `path`, and applies the log entries that it does not contain yet. */
 export type ReadV3 = (path: string, entries: readonly EtcdEntry[]) => V3Machine;
 
-/** "3.4" */
+/** Shortens a version such as "3.4.27" to "3.4". */
 export function releaseOf(version = ''): string | undefined {
   return /^\d+\.\d+/.exec(version)?.[0];
 }
 
-/** "etcd 3.4", as far as the data tells. */
+/** Returns a name such as "etcd 3.4", or just "etcd" if the version is unknown. */
 export function nameOf({ version }: Pick<EtcdData, 'version'>): string {
   return version === undefined ? 'etcd' : `etcd ${version}`;
 }
 
 /**
- * Reads the data of a real etcd. Every entry of its log counts: etcd writes the index that says what
- * is committed behind its answer to the client. Throws EtcdDataError.
+ * Reads the data of a real etcd. All log entries are applied, because etcd persists the commit
+ * index only after responding to the client. Throws EtcdDataError.
  */
 export async function readEtcdData(
   folders: EtcdFolders,
@@ -168,7 +168,8 @@ async function readFiles(
   readV3: ReadV3 | undefined,
 ): Promise<EtcdData> {
   const { wal, snap } = memberFolders(folders);
-  // First, because the other files of a newer etcd may look damaged: 3.8 writes no .snap files.
+  // Check the version first, because a newer etcd's files may look corrupt. For example, 3.8 writes
+  // no .snap files.
   const stored = versionsIn(join(snap, 'db'));
   for (const one of stored) refuseNewer(folders, one);
   const snapshot = await newestEtcdSnapshot(snap, logger);
@@ -210,8 +211,8 @@ async function readFiles(
 }
 
 /**
- * A database that a leader sent lies beside the old one until that is replaced, which an etcd that was killed did
- * not come to.
+ * Returns the path of the current database. A database received from the leader is stored next to
+ * the old one until it replaces it, and etcd may have been killed before that step.
  */
 function databaseIn(snap: string, snapshotIndex: number): string {
   const usual = join(snap, 'db');
@@ -227,7 +228,10 @@ function appliedIndexOf(path: string): number {
 
 const bucketsOfV3 = ['key', 'lease', 'authUsers', 'authRoles'];
 
-/** In the database of etcd 3, as other data of its API. False also where there is none, or none that can be read. */
+/**
+ * Whether an etcd 3 database has keys or any other v3 data. Also false if the database is missing
+ * or unreadable.
+ */
 export function hasV3Keys(path: string): boolean {
   try {
     using database = new DatabaseReader(path, { skipsHash: true });
@@ -238,7 +242,10 @@ export function hasV3Keys(path: string): boolean {
   }
 }
 
-/** The storage and cluster versions in a database, such as "3.6". Empty if it cannot be read, which is reported later. */
+/**
+ * Returns the storage and cluster versions in a database, such as "3.6". Returns an empty list if
+ * the database is unreadable, which is reported later.
+ */
 function versionsIn(path: string): readonly string[] {
   try {
     using database = new DatabaseReader(path, { skipsHash: true });

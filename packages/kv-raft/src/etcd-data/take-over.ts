@@ -1,5 +1,5 @@
-// A start on the data directory of a real etcd. The directory is only read: this member goes on in a
-// folder beside it, which later starts find again.
+// Handles startup on the data directory of a real etcd. That directory is only read. Its data is
+// imported into a sibling directory, which this member also uses on later starts.
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
@@ -22,10 +22,10 @@ import type { TakenOver } from './refusals.js';
 import { hasV3Keys, memberFolders, nameOf, readEtcdData } from './state.js';
 import type { EtcdData, ReadV3 } from './state.js';
 
-/** In the new folder: how much of etcd's log is in it. */
+/** The file in the new directory that records how much of etcd's log was imported. */
 const noteName = 'taken-over.json';
 
-/** Gives the folders in which this member lives. Rejects with EtcdDataError, or DiskError. */
+/** Returns the directories that this member will use. Rejects with EtcdDataError or DiskError. */
 export async function takeOver(options: StartOptions): Promise<MemberFolders> {
   const { config, logger } = options;
   const folders = besideEtcd(config);
@@ -57,7 +57,7 @@ export async function takeOver(options: StartOptions): Promise<MemberFolders> {
   return folders;
 }
 
-/** Members without the v3 API could not go on with its keys. */
+/** Returns undefined if the v3 API is disabled, because the member could not use the v3 keys. */
 async function readerOfV3({ config, clock }: StartOptions): Promise<ReadV3 | undefined> {
   if (!config.enableV3) return undefined;
   const { readV3Data } = await import('./v3-data.js');
@@ -68,7 +68,8 @@ async function create(options: StartOptions, to: MemberFolders, data: EtcdData):
   const { config, clock, logger, pid } = options;
   const { dataDir } = to;
   const disk = { ...to, clock, logger, pid };
-  // The same ids each time: what an interrupted attempt left is known for its own.
+  // The token is deterministic, so the leftovers of an interrupted attempt are recognized as this
+  // member's.
   const naming = { peerUrls: config.initialAdvertisePeerUrls, token: `corral ${data.memberId}` };
   let lock: { release(): void } | undefined;
   try {
@@ -95,7 +96,7 @@ function isLocked(error: unknown): boolean {
   return error instanceof DiskError && error.code === 'E_DATA_DIR_LOCKED';
 }
 
-/** Undefined where it cannot be told. */
+/** Returns undefined if the record is missing or unreadable. */
 function readNote(dataDir: string): TakenOver | undefined {
   try {
     return JSON.parse(readFileSync(join(dataDir, noteName), 'utf8')) as TakenOver;

@@ -1,5 +1,5 @@
-// The data of etcd's v3 API: its database, and the requests in the log that are not in that yet, since etcd
-// commits it a tenth of a second later.
+// Reads the v3 data of a real etcd: its database, plus the logged requests that are not in the
+// database yet, because etcd commits it up to 100 ms later.
 import { DatabaseReader, MessageType, partsOf, requestHeader, text } from '@corral/etcd3';
 import type { DatabaseReaderOptions } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
@@ -11,7 +11,10 @@ import { LongCommand } from '../member/machine.js';
 import { EtcdDataError } from './errors.js';
 import type { EtcdEntry } from './log-reader.js';
 
-/** Fields of etcd's requests, and what they are here. Alarms are those of the old cluster. */
+/**
+ * Maps the field numbers of etcd's requests to Corral's command types. Alarms are omitted, because
+ * they belong to the old cluster.
+ */
 const commands: ReadonlyMap<number, number> = new Map([
   [4, commandType.put],
   [5, commandType.deleteRange],
@@ -33,13 +36,16 @@ const commands: ReadonlyMap<number, number> = new Map([
 ]);
 const nobodyAsks = { session: 0, sequence: 0, low: 0 };
 const headerField = 100;
-/** A v2 request, or the method of one: its other fields have the numbers of those above. */
+/**
+ * This field holds a v2 request or its method. The other fields of a v2 request reuse the numbers
+ * above, so it must be checked first.
+ */
 const v2Field = 2;
-/** Old releases have passwords in their log, and the hashes in the database alone. */
+/** Old etcd releases log the plaintext password for these commands, and store the hash only in the database. */
 const withPassword: readonly number[] = [commandType.userAdd, commandType.userChangePassword];
 const credentials = new MessageType('Credentials', { name: text(1), password: text(2) });
 
-/** `path` is the database. Throws EtcdDataError, or what is wrong with that file. */
+/** `path` is the database file. Throws EtcdDataError, or the error from reading that file. */
 export function readV3Data(
   path: string,
   entries: readonly EtcdEntry[],
@@ -60,7 +66,8 @@ export function readV3Data(
     const command = commandOf(data);
     if (command === undefined) continue;
     if (command.user !== undefined) {
-      // Up to 3.3 `consistent_index` counts changes of keys alone: users may be there already.
+      // Up to etcd 3.3, `consistent_index` only tracks key changes, so the user may already be in
+      // the database.
       if (machine.auth.user(command.user) !== undefined) continue;
       const where = path.replace(/\/member\/snap\/db$/, '');
       throw new EtcdDataError(
@@ -84,18 +91,18 @@ function* versionsOf(database: DatabaseReader) {
 
 type LoggedCommand = {
   readonly asked: V3Command;
-  /** It sets the password of this user, whose hash is not in it. */
+  /** The user whose password this command sets, if the command lacks the password hash. */
   readonly user?: string;
 };
 
-/** Undefined: it changes nothing that is taken over. */
+/** Returns undefined if the entry does not affect any imported data. */
 function commandOf(data: Buffer): LoggedCommand | undefined {
   const parts = partsOf(data);
   if (parts.has(v2Field)) return undefined;
   for (const [field, bytes] of parts) {
     const type = commands.get(field);
     if (type !== undefined) {
-      // etcd has judged who may compact, by rules of its own.
+      // Replay compactions without a user, because etcd has already authorized them by its own rules.
       if (type === commandType.compact) return { asked: { type, bytes } };
       const header = requestHeader.decode(parts.get(headerField) ?? Buffer.alloc(0));
       const by = { name: header.username, revision: header.authRevision };

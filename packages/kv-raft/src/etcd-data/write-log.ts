@@ -1,10 +1,11 @@
-// The log of a real etcd, written: records as FORMAT.md has them, each with the checksum of all data so far.
+// Writes the WAL of a real etcd. The records follow FORMAT.md, and each carries a running checksum
+// of all data so far.
 import { extendCrc32c } from '@corral/kit';
 import { recordType } from './log-reader.js';
 
 type Field = number | bigint | string | Buffer | undefined;
 
-/** A message of protocol buffers: values by field number, undefined ones left out. */
+/** Encodes a protobuf message from values keyed by field number. Undefined values are omitted. */
 export function message(fields: Readonly<Record<number, Field>>): Buffer {
   const parts = Object.entries(fields).flatMap(([field, value]) => {
     if (value === undefined) return [];
@@ -23,7 +24,7 @@ function varint(value: number | bigint): Buffer {
   return Buffer.from([...bytes, Number(rest)]);
 }
 
-/** A record with its length before it. Since etcd 3 it is filled up to 8 bytes. */
+/** Prefixes a record with its length. Since etcd 3, records are padded to a multiple of 8 bytes. */
 export function frame(record: Buffer, isPadded = true): Buffer {
   const padding = isPadded ? (8 - (record.length % 8)) % 8 : 0;
   const length = Buffer.alloc(8);
@@ -34,7 +35,7 @@ export function frame(record: Buffer, isPadded = true): Buffer {
 
 export type LogRecord = { readonly type: number; readonly data: Buffer };
 
-/** The first file of a log. */
+/** Encodes the first file of a WAL. */
 export function logOf(records: readonly LogRecord[]): Buffer {
   let crc = 0;
   const frames = records.map(({ type, data }) => {

@@ -1,5 +1,6 @@
-// The data folder of a member of a new cluster of real etcds, with which etcd 3.4 and later start: the log that begins
-// its members, a snapshot of these, and the database of the v3 API. It is what `etcdutl snapshot restore` would make.
+// Writes the data directory for one member of a new cluster of real etcd servers (3.4 or later), as
+// `etcdutl snapshot restore` would. It contains a log that adds the members, a snapshot of the
+// membership, and the v3 database.
 import { mkdir, open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { memberText } from '@corral/etcd3';
@@ -16,21 +17,21 @@ import { recordType } from './log-reader.js';
 import { logOf, message } from './write-log.js';
 
 export type NewEtcd = {
-  /** The member whose folder it is, by its name. */
+  /** The name of the member that this directory is for. */
   readonly own: string;
   readonly members: readonly Omit<StoredMember, 'id'>[];
-  /** Makes the ids unlike those of any other cluster. */
+  /** Makes the IDs unique to this cluster. */
   readonly token: string;
 };
 
 const memberChangeEntry = 1;
 
-/** For data of the v2 API alone. */
+/** Used when the source has only v2 data. */
 export function emptyV3(clock: Clock): V3Machine {
   return new V3Machine({ clock, defer: (run) => run() });
 }
 
-/** `dataDir` is there, and empty. */
+/** `dataDir` must exist and be empty. */
 export async function writeEtcdMember(
   dataDir: string,
   v3: V3Machine,
@@ -94,7 +95,7 @@ function votersOf(members: Members): Buffer {
 
 type Place = { readonly index: number; readonly term: number };
 
-/** The members once more, in the store of the v2 API, where etcd 3 looks for them. */
+/** Encodes a snapshot whose v2 store lists the members, because that is where etcd 3 looks for them. */
 function snapshotOf(members: Members, { index, term }: Place): Buffer {
   const file = (path: string, value: string): object => nodeOf(path, { Value: value });
   const folder = (path: string, below: Readonly<Record<string, object>>): object =>

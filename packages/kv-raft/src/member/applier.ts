@@ -1,5 +1,6 @@
-// The replicated state and its only writer: committed entries in, answers out. What happens here
-// depends on log content alone (no clock, no configuration), so every member ends up the same.
+// The replicated state and its only writer, which applies committed entries and reports their
+// results. Applying depends only on the log, never on a clock or configuration, so all members
+// reach the same state.
 import type { Entry, MembershipChange, NodeId, SnapshotMeta } from '@corral/raft';
 import type { SnapshotInProgress, Store } from '@corral/store';
 import type { AuthState } from '../auth/auth-state.js';
@@ -13,17 +14,17 @@ import { SnapshotContentError, StateReader, beginStateSnapshot } from '../disk/s
 import { V2Machine } from './v2-machine.js';
 import type { V2MachineOptions } from './v2-machine.js';
 
-/** Told about every entry that took effect. Must not throw. */
+/** Notified of every entry that took effect. Must not throw. */
 export interface ApplyListener {
-  /** A command ran; `result` is what its machine gave. */
+  /** A command was applied. `result` is the return value of its state machine. */
   onRequest(id: RequestId, result: unknown): void;
   onMembership(change: MembershipChange): void;
-  /** Something below etcd's own prefix changed (names, client URLs, version). */
+  /** A key under etcd's internal prefix changed (member names, client URLs, cluster version). */
   onClusterData(): void;
 }
 
 export type ApplierOptions = V2MachineOptions & {
-  /** Beside that of v2. */
+  /** The v3 state machine, which runs alongside the v2 one. */
   readonly v3?: Machine | undefined;
 };
 
@@ -33,9 +34,9 @@ export class Applier {
   readonly store: Store;
   readonly members: Members;
   readonly auth: AuthState;
-  /** Members that count for a majority, as of the last entry that was applied. */
+  /** The members that count toward quorum, as of the last applied entry. */
   readonly voters = new Set<NodeId>();
-  /** Members that get the log and do not vote. */
+  /** The members that receive the log but do not vote. */
   readonly learners = new Set<NodeId>();
   readonly #v2: V2Machine;
   readonly #v3: Machine | undefined;
@@ -57,7 +58,7 @@ export class Applier {
     this.#listener = listener;
   }
 
-  /** The state has content of the v3 API. */
+  /** Whether the state contains v3 data. */
   get hasV3(): boolean {
     return this.#hasV3;
   }
@@ -66,7 +67,7 @@ export class Applier {
     return this.#appliedIndex;
   }
 
-  /** Bytes of all commands applied in this life. */
+  /** Total size of the commands applied since this process started. */
   get appliedBytes(): number {
     return this.#appliedBytes;
   }
@@ -75,14 +76,15 @@ export class Applier {
     return this.#appliedTerm;
   }
 
-  /** Is it a command that every member can apply? */
+  /** Whether `data` is a command that every member can apply. */
   accepts(data: Uint8Array): boolean {
     const machine = isOfV3(data) ? this.#v3 : this.#v2;
-    // Without that machine the gate refuses it, in words for the client.
+    // Without a v3 state machine, accept the command here so that the feature gate rejects it with
+    // a message for the client.
     return machine?.accepts(data) ?? isRequest(data);
   }
 
-  /** A command takes long: `continue` it before anything else is applied. */
+  /** Whether a `LongCommand` is running. Call `continue` until it finishes before applying another entry. */
   get isBusy(): boolean {
     return this.#underWay !== undefined;
   }
@@ -102,7 +104,7 @@ export class Applier {
     if (entry.change !== undefined) this.#applyChange(entry.change);
   }
 
-  /** Does another part of the command that is under way. */
+  /** Runs the next step of the running `LongCommand`, if any. */
   continue(): void {
     if (this.#underWay === undefined) return;
     const { entry, id, command } = this.#underWay;
@@ -113,29 +115,33 @@ export class Applier {
     this.#listener.onRequest(id, part.value);
   }
 
-  /** The place in the log and the members that a snapshot of now stands for. */
+  /** The log position and membership of a snapshot taken now. */
   get snapshotMeta(): SnapshotMeta {
     const meta = { index: this.#appliedIndex, term: this.#appliedTerm, voters: [...this.voters] };
     return this.learners.size === 0 ? meta : { ...meta, learners: [...this.learners] };
   }
 
-  /** A consistent picture of now as chunks; see Store.beginSnapshot. */
+  /** Starts a consistent snapshot of the current state, read in chunks. See `Store.beginSnapshot`. */
   beginSnapshot(): SnapshotInProgress {
     const v2 = this.#v2.beginSnapshot();
-    // Members of older versions read a snapshot as long as nobody has used the v3 API.
+    // Omit the v3 section until the v3 API has been used, so that older versions can still read the
+    // snapshot.
     const source = this.#hasV3 ? this.#v3?.beginSnapshot() : undefined;
     const more = source === undefined ? [] : [{ tag: 'v3' as const, source }];
     const state = { index: this.#appliedIndex, sessions: this.#sessions.toData() };
     return beginStateSnapshot(state, v2, more);
   }
 
-  /** Replaces everything by a snapshot taken at `index` and `term`. */
+  /** Replaces the entire state with the snapshot that `meta` describes. */
   restore(meta: SnapshotMeta, chunks: Iterable<Uint8Array>): void {
     const parts = this.restoreInParts(meta, chunks);
     while (parts.next().done !== true) continue;
   }
 
-  /** The same with pauses, in which the state is still the old one. Nothing may be applied meanwhile. */
+  /**
+   * Like `restore`, but yields between steps. The old state stays visible until the last step, and
+   * no entry may be applied in the meantime.
+   */
   *restoreInParts(meta: SnapshotMeta, chunks: Iterable<Uint8Array>): Generator<undefined, void> {
     this.#underWay?.command.parts.return(undefined);
     this.#underWay = undefined;
@@ -207,7 +213,7 @@ export class Applier {
   }
 }
 
-/** The cure is the same whatever it is found in. */
+/** The remedy is the same whether the unsupported data is in a snapshot or in a log entry. */
 function unknownData(what: string): SnapshotContentError {
   return new SnapshotContentError(
     'E_SNAPSHOT_CONTENT',

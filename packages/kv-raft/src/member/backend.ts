@@ -1,83 +1,83 @@
-// The seam between the HTTP handlers and the server: what a request can ask for. Handlers know
-// HTTP and JSON; the backend knows Raft, the log and membership. Times are milliseconds.
+// The interface between the HTTP handlers and the server. Handlers deal with HTTP and JSON, and the
+// backend with Raft, the log and membership. Times are in milliseconds.
 import type { Command, CommandResult, Store } from '@corral/store';
 import type { AuthState } from '../auth/auth-state.js';
 import type { Failover } from '../config/failover.js';
 import type { V3Command } from '../disk/request-codec.js';
 
-/** Users' keys live below this prefix of the store; etcd's own data below "/0", auth's "/2". */
+/** The store prefix of user keys. etcd's cluster data is under "/0", and auth data under "/2". */
 export const keysPrefix = '/1';
 export const clusterPrefix = '/0';
 
 export type Member = {
-  /** Hex without leading zeros. */
+  /** Hexadecimal, without leading zeros. */
   readonly id: string;
-  /** '' until the member has started. */
+  /** Empty until the member has started. */
   readonly name: string;
   /** Sorted. */
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
-  /** Set for one that gets the log and does not vote. */
+  /** True for a member that receives the log but does not vote. */
   readonly isLearner?: boolean;
 };
 
-/** Why a request got no answer from the store. `E_RAFT_*` become error code 300. */
+/** Why a request got no result from the store. `E_RAFT_*` failures map to error code 300. */
 export type RequestFailure =
   | 'E_RAFT_TIMEOUT'
   | 'E_RAFT_TIMEOUT_LEADER_FAILED'
   | 'E_RAFT_TIMEOUT_CONNECTION_LOST'
   | 'E_RAFT_NO_LEADER'
-  /** No leader was there for it in all its time. */
+  /** The request timed out before there was a leader to send it to. */
   | 'E_RAFT_NEVER_SENT'
-  /** This member leads, and is handing leadership over. */
+  /** This member is the leader, and is transferring leadership. */
   | 'E_RAFT_DROPPED'
-  /** A read was on its way when another leader appeared. */
+  /** The leader changed while a read was in flight. */
   | 'E_RAFT_LEADER_CHANGED'
   | 'E_RAFT_STOPPED'
-  /** This member was removed from the cluster, and the request will never happen. */
+  /** This member was removed from the cluster, and the request will never be applied. */
   | 'E_RAFT_REMOVED'
   | 'E_RAFT_CANCELLED'
   | 'E_RAFT_TOO_MANY_REQUESTS'
   | 'E_DISK_FULL'
-  /** A command of the v3 API, which not all members understand. */
+  /** The request is a v3 command, and some members do not support the v3 API. */
   | 'E_V3_MEMBERS';
 
 export type ProposalOutcome =
-  /** With what the machine gave that the request is for. */
+  /** `answer` is the result from the state machine that applied the request. */
   | { readonly ok: true; readonly answer: unknown }
   | {
       readonly ok: false;
       readonly failure: RequestFailure;
-      /** More than the failure tells: which members are behind. */
+      /** Details of the failure: the members that lack v3 support. */
       readonly message?: string | undefined;
     };
 
 export type WriteOutcome = CommandResult | { readonly ok: false; readonly failure: RequestFailure };
 
-/** Why a membership change was refused. */
+/** Why a membership change was rejected. */
 export type MemberRefusal =
   | { readonly kind: 'id-exists' }
   | { readonly kind: 'peer-url-exists' }
   | { readonly kind: 'not-found' }
   | { readonly kind: 'removed' }
-  /** Strict reconfig check or a change that would lose quorum; the text says why. */
+  /** The change failed the strict reconfig check, or would lose quorum. `reason` has the details. */
   | { readonly kind: 'unsafe'; readonly reason: string }
-  /** Strict reconfig check: too few members are connected; the text says how many. */
+  /** The strict reconfig check found too few connected members. `reason` has the numbers. */
   | { readonly kind: 'unhealthy'; readonly reason: string }
   | { readonly kind: 'learner'; readonly problem: LearnerProblem }
   | {
       readonly kind: 'failed';
       readonly failure: RequestFailure;
-      /** More than the failure tells. */
+      /** Details of the failure. */
       readonly message?: string;
     };
 
 export type LearnerProblem =
-  /** There may be one at a time. */
+  /** The learner limit (one by default) has been reached. */
   | 'too-many'
-  /** The member that is to be promoted votes already. */
+  /** The member to promote is already a voter. */
   | 'votes-already'
-  /** It has not started, or lacks too much of the leader's log. */
+  /** The learner has not started, or lags too far behind the leader's log. */
   | 'not-ready';
 
 export type MemberOutcome =
@@ -89,7 +89,7 @@ export type RaftView = {
   readonly appliedIndex: number;
   readonly commitIndex: number;
   readonly leaderId: string | undefined;
-  /** For how long there has been no leader; 0 while there is one. */
+  /** How long there has been no leader, or 0 if there is one. */
   readonly leaderlessMs: number;
   readonly role: 'leader' | 'follower' | 'candidate';
 };
@@ -122,55 +122,61 @@ export type SelfStats = {
 export interface Backend {
   readonly clusterId: string;
   readonly memberId: string;
-  /** Read access for plain GETs and watches. Never call `apply` on it. */
+  /** Read-only access for local GETs and watches. Never call `apply` on it. */
   readonly store: Store;
-  /** Users and roles as this member knows them. */
+  /** This member's view of the users and roles. */
   readonly auth: AuthState;
   readonly failover: Failover;
   readonly versions: { readonly server: string; readonly cluster: string | undefined };
   readonly raft: RaftView;
-  /** This member gets the log and does not vote. */
+  /** Whether this member receives the log without voting. */
   readonly isLearner: boolean;
   /**
-   * The log that was there at start is applied; or as far as it is known to be committed, when no
-   * leader has told of the rest within an election time-out.
+   * Whether the log found at startup has been applied. If no leader confirms the rest of that log
+   * within an election timeout, the part known to be committed is enough.
    */
   readonly caughtUp: boolean;
-  /** The cluster has held this member's name and client URLs in this life. */
+  /** Whether this process has seen its name and client URLs in the cluster state. */
   readonly isPublished: boolean;
-  /** Proposes; resolves when applied on this member, or with a failure after the time-out. */
+  /** Proposes a command. Resolves once it is applied on this member, or with a failure after the timeout. */
   write(command: Command): Promise<WriteOutcome>;
   /**
-   * The same for a command of the v3 API, with the answer of its machine. However often it is proposed on
-   * its way, it counts once.
+   * Like `write`, for a v3 command. Resolves with the result of the v3 state machine. The command
+   * is applied only once, even if it is proposed several times.
    */
   writeV3(command: V3Command): Promise<ProposalOutcome>;
   /** Resolves when this member has applied everything that was acknowledged before the call. */
   readBarrier(): Promise<
     { readonly ok: true } | { readonly ok: false; readonly failure: RequestFailure }
   >;
-  /** The same for the v3 API, whose reads etcd fails in other ways. */
+  /** Like `readBarrier`, for the v3 API, whose reads fail differently in etcd. */
   readBarrierV3(): ReturnType<Backend['readBarrier']>;
-  /** Sorted by numeric id. */
+  /** Returns the members, sorted by numeric ID. */
   members(): readonly Member[];
   leader(): Member | undefined;
   addMember(peerUrls: readonly string[]): Promise<MemberOutcome>;
-  /** Adds one that gets the log and does not vote. */
+  /** Adds a member that receives the log but does not vote. */
   addLearner(peerUrls: readonly string[]): Promise<MemberOutcome>;
-  /** Lets a learner vote. */
+  /** Promotes a learner to a voter. */
   promoteMember(id: string): Promise<MemberOutcome>;
   removeMember(id: string): Promise<MemberOutcome>;
   updateMember(id: string, peerUrls: readonly string[]): Promise<MemberOutcome>;
   isRemoved(id: string): boolean;
-  /** Since when another member is connected. Without a connection: `ended`: its process has; `silent`: nobody knows. */
+  /**
+   * Returns the time at which a peer connected. For a disconnected peer, returns `ended` if its
+   * process has exited, and `silent` if the cause is unknown.
+   */
   linkTo(id: string): number | 'silent' | 'ended';
-  /** Lets another member lead. False: this one does not lead, or the other was not ready in time. */
+  /**
+   * Transfers leadership to a member. Resolves to false if this member is not the leader, or if the
+   * target was not ready in time.
+   */
   moveLeader(id: string): Promise<boolean>;
   selfStats(): SelfStats;
   followerStats(): readonly FollowerStats[];
-  /** Plain facts for /debug/vars and /metrics, by metric name. */
+  /** Counters and gauges for /debug/vars and /metrics, by metric name. */
   counters(): ReadonlyMap<string, number>;
-  /** For /debug/vars: etcd's "raft.status". */
+  /** etcd's "raft.status" variable, for /debug/vars. */
   raftStatus(): Readonly<Record<string, unknown>>;
   setLogLevel(level: 'debug' | 'info' | 'warn' | 'error'): void;
 }

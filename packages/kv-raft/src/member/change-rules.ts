@@ -1,11 +1,11 @@
-// May the membership change in this way? The leader judges by the members as it has applied them, and by how
-// far a learner has come; before that the member that is asked does, by its connections. Texts and rules are
-// those of etcd 3.6 (server.go, cluster.go).
+// Validation of membership changes. The member that receives a request checks it against its own
+// connections. The leader then checks it against the applied membership and the learner's progress.
+// The rules and messages follow etcd 3.6 (server.go, cluster.go).
 import type { NodeId, Status } from '@corral/raft';
 import type { LearnerProblem, Member, MemberRefusal } from './backend.js';
 import type { Members } from './members.js';
 
-/** The changes that a client can ask for. */
+/** The kinds of change that a client can request. */
 export const changeKinds = ['add', 'addLearner', 'promote', 'remove', 'update'] as const;
 export type ChangeKind = (typeof changeKinds)[number];
 
@@ -15,20 +15,20 @@ export type WantedChange = {
   readonly peerUrls: readonly string[];
 };
 
-/** The facts that the rules look at. */
+/** The subset of `Members` that validation needs. */
 export type KnownMembers = Pick<Members, 'get' | 'list' | 'removed'>;
 
-/** How far the log has come, and the others with it. */
+/** Provides the last log index and each peer's replication progress. */
 export type LogProgress = { status(): Pick<Status, 'progress' | 'lastIndex'> };
 
-/** etcd's. */
+/** etcd's default. */
 const usualLearnersMax = 1;
-/** The share of the leader's log that a learner has to hold before it may vote. */
+/** The fraction of the leader's log that a learner must have before it can be promoted. */
 const readyShare = 0.9;
-/** For so long a member has to be connected before it counts. (etcd 3.6, HealthInterval) */
+/** How long a member must be connected to count as healthy (`HealthInterval` in etcd 3.6). */
 const healthyMs = 5_000;
 
-/** Why the members as they are do not allow it. */
+/** Returns a rejection if the change conflicts with the current membership. */
 export function whyNot(
   { id, kind, peerUrls }: WantedChange,
   members: KnownMembers,
@@ -50,7 +50,7 @@ export function whyNot(
   return isOneTooMany ? learner('too-many') : undefined;
 }
 
-/** Why a learner cannot vote yet. */
+/** Rejects the promotion of a learner that has not started or not caught up. */
 export function whyNotReady(
   { id, kind }: WantedChange,
   members: KnownMembers,
@@ -77,7 +77,7 @@ export function whyUnsafe(
     return unsafe(`${started.length} started, ${quorum} needed after the addition`);
   }
   if (kind === 'promote') {
-    // The learner has started, or it would not be ready.
+    // Count the learner as started, because it has passed `checkLearnerReady`.
     const quorum = Math.floor((voters.length + 1) / 2) + 1;
     if (started.length + 1 >= quorum) return undefined;
     return unsafe(`${started.length + 1} started, ${quorum} needed after the promotion`);
@@ -92,8 +92,9 @@ export function whyUnsafe(
 }
 
 /**
- * etcd's --strict-reconfig-check, second part: those that are connected to `self` must remain a majority. `uptimeMs`
- * tells for how long another member has been, or undefined.
+ * The second part of etcd's --strict-reconfig-check: the members connected to `self` must still
+ * form a quorum. `uptimeMs` returns how long a peer has been connected, or undefined if it is
+ * disconnected.
  */
 export function whyUnhealthy(
   { id, kind }: WantedChange,
@@ -105,7 +106,8 @@ export function whyUnhealthy(
   const isHere = (one: NodeId): boolean => one === self || (heldMs(one) ?? 0) > healthyMs;
   const here = voters.filter((member) => isHere(member.id)).length;
   if (kind === 'add' || kind === 'addLearner') {
-    // A learner shall vote one day. One member alone may always get a second.
+    // A learner is checked like a voter, since it will become one. A single-member cluster may
+    // always add a second member.
     const quorum = Math.floor((voters.length + 1) / 2) + 1;
     if (voters.length === 1 || here >= quorum) return undefined;
     return unhealthy(
@@ -113,7 +115,7 @@ export function whyUnhealthy(
     );
   }
   if (kind !== 'remove' || members.get(id)?.isLearner === true) return undefined;
-  // The majority that works now does not need one that is gone.
+  // Removing a disconnected member is safe, because the current quorum does not depend on it.
   if (id !== self && heldMs(id) === undefined) return undefined;
   const quorum = Math.floor((voters.length - 1) / 2) + 1;
   if (here - 1 >= quorum) return undefined;

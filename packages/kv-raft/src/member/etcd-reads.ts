@@ -1,6 +1,7 @@
-// Linearizable reads as etcd serves them for its v3 API. One question for a read index is out at a time, and all reads
-// that come meanwhile share the next one. It is asked again until it is answered, or another leader is known: then its
-// reads fail, and those behind it go on. (etcd 3.4, etcdserver/v3_server.go, linearizableReadLoop)
+// Linearizable reads as etcd serves them for the v3 API. Only one ReadIndex request is in flight at
+// a time, and the reads that arrive meanwhile share the next one. A request is retried until it
+// gets a response or the leader changes. A leader change fails its reads, and the queued reads
+// proceed. (etcd 3.4, etcdserver/v3_server.go, linearizableReadLoop)
 import type { Clock } from '@corral/kit';
 import type { RequestFailure } from './backend.js';
 import type { MemberMetrics } from './member-metrics.js';
@@ -11,35 +12,36 @@ type Question = {
   readonly round: number;
   readonly reads: readonly Resolve[];
   /**
-   * How many fail with it. Of reads that come together, etcd asks for the first one alone, and the others wait for
-   * the next question. Here they share one, which costs less.
+   * How many of `reads` fail if this request fails. When reads arrive together, etcd sends a
+   * request for the first one only, and the others wait for the next request. Here they share one
+   * request, which is cheaper.
    */
   readonly fails: number;
   readonly startedAt: number;
   askedAt: number;
-  /** The answer: what this member has to have applied. */
+  /** The read index from the response. This member must apply up to it before it serves the reads. */
   index: number | undefined;
 };
 
 export type EtcdReadsOptions = {
   readonly clock: Clock;
-  /** From when a question is asked first; reads behind it wait longer. */
+  /** Measured from when a ReadIndex request is first sent, so the reads queued after it can wait longer. */
   readonly timeoutMs: number;
-  /** As of a ReadBarrier. */
+  /** See `ReadBarrierOptions.nextRound`. */
   readonly nextRound: () => number;
   readonly ask: (round: number) => boolean;
   readonly appliedIndex: () => number;
   readonly metrics?: Pick<MemberMetrics, 'readsFailed' | 'readsSlow'> | undefined;
 };
 
-/** Between two times that one question is asked. */
+/** The interval between retries of a ReadIndex request. */
 const retryMs = 500;
 
 export class EtcdReads implements Reads {
   readonly #options: EtcdReadsOptions;
   #waiting: Resolve[] = [];
   #question: Question | undefined;
-  /** The last question that is over. */
+  /** The round of the last request that finished. */
   #lastRound: number | undefined;
 
   constructor(options: EtcdReadsOptions) {
@@ -56,7 +58,7 @@ export class EtcdReads implements Reads {
     this.#begin(1);
   }
 
-  /** A question begins without a leader, too. */
+  /** Starts a ReadIndex request for the waiting reads, even if there is no leader. */
   #begin(fails: number): void {
     if (this.#waiting.length === 0 || this.#question !== undefined) return;
     const { clock, nextRound, ask } = this.#options;
@@ -69,7 +71,7 @@ export class EtcdReads implements Reads {
   }
 
   confirm(round: number, index: number): void {
-    // It was asked more than once.
+    // A duplicate response means that the request was retried.
     if (this.#lastRound === round) this.#options.metrics?.readsSlow.add();
     if (this.#question?.round !== round) return;
     this.#question.index ??= index;
@@ -77,10 +79,10 @@ export class EtcdReads implements Reads {
   }
 
   fail(): void {
-    // Nobody tells it in etcd: the question is asked again in time.
+    // etcd does not report failed requests. `expire` retries the request later.
   }
 
-  /** Another leader is known, or the same in a later term. */
+  /** Called when there is a new leader, or the same leader in a later term. */
   leaderChanged(): void {
     const question = this.#question;
     if (question === undefined || question.index !== undefined) return;
@@ -119,7 +121,7 @@ export class EtcdReads implements Reads {
     this.#end(reads.slice(0, fails), { ok: false, failure });
   }
 
-  /** All that waits shares the next question. */
+  /** Resolves `reads`, then starts one request for all waiting reads. */
   #end(reads: readonly Resolve[], outcome: ReadOutcome): void {
     this.#lastRound = this.#question?.round;
     this.#question = undefined;

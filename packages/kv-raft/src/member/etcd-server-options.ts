@@ -1,4 +1,5 @@
-// What a member is made of: its state from disk, its surroundings, and the settings of its flags.
+// The options of `EtcdServer`: the state recovered from disk, injected dependencies, and settings
+// from flags.
 import type { Clock, Logger } from '@corral/kit';
 import type { RaftConfig, RaftNode } from '@corral/raft';
 import type { Backend } from './backend.js';
@@ -12,38 +13,38 @@ export type EtcdServerOptions = {
   readonly name: string;
   readonly advertiseClientUrls: readonly string[];
   readonly recovered: RecoveredState;
-  /** Whom a member that joins dials until its log knows it; none after a restart, as in etcd. */
+  /** The peers that a joining member dials until it appears in its own log. Empty after a restart, as in etcd. */
   readonly seedPeers: readonly PeerAddress[];
   readonly storage: Storage;
-  /** Built with the server's own events; the server is handed in by `events`. */
+  /** Creates the transport. The server passes itself as `events`. */
   readonly makeTransport: (events: TransportEvents) => Transport;
   readonly raft: Omit<RaftConfig, 'id'>;
-  /** For a core that is watched from within; default RaftNode itself. */
+  /** Creates the Raft core, for callers that need to observe it. Defaults to a plain `RaftNode`. */
   readonly makeCore?: (...given: ConstructorParameters<typeof RaftNode>) => RaftNode;
   readonly tickMs: number;
   readonly snapshotCount: number;
-  /** Entries that stay behind a snapshot; default `keptEntries` of storage.ts. */
+  /** How many entries the log retains after a snapshot. Defaults to `keptEntries` in storage.ts. */
   readonly keptEntries?: number;
   readonly strictReconfigCheck: boolean;
-  /** Learners at a time (`--max-learners`); default etcd's. */
+  /** The maximum number of learners (`--max-learners`). Defaults to etcd's limit. */
   readonly learnersMax?: number | undefined;
-  /** `log`: a quorum read is an entry of its own, as in etcd 2.3. */
+  /** With `log`, each quorum read is a log entry, as in etcd 2.3. */
   readonly quorumRead: 'index' | 'log';
   readonly failover: Failover;
-  /** Past events that a watch can begin from; default etcd's 1,000. */
+  /** How many past events are kept for watches to start from. Defaults to 1,000, as in etcd. */
   readonly historyMax?: number;
-  /** The machine of the v3 API. Without it this member tells the others that it serves v2 alone. */
+  /** The v3 state machine. Without it, this member tells its peers that it supports only v2. */
   readonly v3?: Machine | undefined;
-  /** The version of etcd that this member is, for /version; default 2.3. */
+  /** The etcd version that this member reports at /version. Defaults to 2.3. */
   readonly version?: string | undefined;
-  /** A number that no other life of any member has. */
+  /** A number that is unique across all members and all their restarts. */
   readonly session: number;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly setLogLevel: Backend['setLogLevel'];
   readonly defer: (run: () => void) => void;
   readonly onFatal: (error: unknown) => void;
-  /** This member was removed from the cluster. */
+  /** Called when this member has been removed from the cluster. */
   readonly onRemoved: () => void;
   readonly metrics?: MemberMetrics | undefined;
 };

@@ -1,5 +1,6 @@
-// One member: the replicated state, the core, the loop around it and the requests of clients and
-// other members. server.ts hands sockets, files and flags in; the handlers see member-backend.ts.
+// A cluster member. Connects the replicated state, the Raft core and its host loop to requests from
+// clients and peers. server.ts supplies the sockets, files and flags, and the HTTP handlers use
+// member-backend.ts.
 import { RaftNode } from '@corral/raft';
 import type { Entry, MembershipChange, Message, NodeId, SoftState } from '@corral/raft';
 import { bootstrappedBefore } from './ids.js';
@@ -38,7 +39,7 @@ import { keptEntries } from '../disk/storage.js';
 import type { RecoveredState } from '../disk/storage.js';
 
 export class EtcdServer implements HostListener, TransportEvents, ApplyListener {
-  /** What the HTTP handlers work with. */
+  /** The API that the HTTP handlers use. */
   readonly backend: Backend;
   readonly clusterId: string;
   readonly memberId: NodeId;
@@ -51,7 +52,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   readonly #snapshotter: Snapshotter;
   readonly #proposals: Proposals;
   readonly #proposer: Proposer;
-  /** For both APIs; those of v3 differ where this member fails over as etcd does. */
+  /** The read queues of both APIs. v3 has a separate queue only in the `etcd` failover mode. */
   readonly #allReads: ReadonlySet<Reads>;
   readonly #failover: FailoverRules;
   readonly #changes: MemberChanges;
@@ -62,17 +63,18 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   readonly #fullDisk: FullDisk;
   readonly #gate: FeatureGate;
   readonly #knownPeers: KnownPeers;
-  /** Peers that are connected, and since when. */
+  /** The time at which each connected peer connected. */
   readonly #upSince = new Map<NodeId, number>();
   readonly #heldConnections: HeldConnections;
-  /** Peers whose processes have ended. */
+  /** Peers whose process has exited. */
   readonly #ended = new Set<NodeId>();
   #isStarted = false;
   #stopping = false;
 
   /**
-   * Each part is made after those that it needs at once; functions reach those that come later. They must not use
-   * `options` or `recovered`, which would keep in memory what the disk held.
+   * Components are created in dependency order, and use callbacks to reach those created later. The
+   * callbacks must not capture `options` or `recovered`, which would keep the recovered snapshot
+   * and log in memory.
    */
   constructor(options: EtcdServerOptions) {
     const { recovered, clock, logger, storage, session, metrics } = options;
@@ -91,7 +93,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       silenceMsOf(options.failover, electionTimeoutMs),
     );
 
-    // The state as its snapshot has it, and who takes part.
+    // The state restored from the snapshot, and the membership.
     const applier = new Applier(this, options);
     this.#applier = applier;
     this.#knownPeers = new KnownPeers({
@@ -114,7 +116,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.#gate = gate;
     if (snapshot !== undefined) applier.restore(snapshot.meta, snapshot.chunks);
 
-    // The core, and the way to its peers.
+    // The Raft core and the peer transport.
     const config = { ...options.raft, ...paces.elections, id: self };
     const state = { hardState, entries, snapshot: snapshot?.meta };
     const core = options.makeCore?.(config, state) ?? new RaftNode(config, state);
@@ -125,7 +127,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.transport = transport;
     gate.look(entries);
 
-    // The parts that clients ask: writes, reads, other members.
+    // The components that serve clients: writes, reads and membership changes.
     const asEtcd = options.failover === 'etcd';
     const limits = { timeoutMs, resendMs: paces.resendMs, asEtcd, pendingBytesMax };
     const proposals = new Proposals({ session, clock, limits, metrics });
@@ -164,7 +166,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     });
     this.#changes = changes;
 
-    // Their way to the leader, and what becomes of them when it is lost.
+    // Forwarding to the leader, and failover when the leader is lost.
     const upSince = this.#upSince;
     const parts = {
       clock,
@@ -190,7 +192,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     });
     this.#forwardedChanges = new ForwardedChanges({ transport, changes });
 
-    // The loop around the core, and what keeps the disk in order.
+    // The host loop, housekeeping and snapshots.
     this.#housekeeping = new Housekeeping({
       ...recovered.identity,
       options: this.#options,
@@ -247,8 +249,8 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   }
 
   /**
-   * A leader is known, its first entry is applied here, and the cluster holds this member's name and client URLs. etcd
-   * says that it is ready then.
+   * Whether a leader is known, its first entry has been applied locally, and this member's name and
+   * client URLs are published. etcd reports that it is ready at this point.
    */
   get isAnnounced(): boolean {
     const { leader, term } = this.#core;
@@ -256,15 +258,15 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     return leader !== undefined && isPublished && this.#applier.appliedTerm === term;
   }
 
-  /** There is no leader, and too few members are connected to elect one. */
+  /** Whether there is no leader and too few members are connected to elect one. */
   get isAlone(): boolean {
     const { leader, voters } = this.#core;
     const here = [...voters].filter((id) => id === this.memberId || this.transport.connected(id));
-    // A new member that joins a cluster knows of no voters yet.
+    // A member that is joining a cluster does not know any voters yet.
     return leader === undefined && voters.size > 0 && here.length <= voters.size / 2;
   }
 
-  /** Applies the log of the last life and starts the clock. */
+  /** Applies the recovered log and starts ticking. */
   start(): void {
     this.#isStarted = true;
     this.#host.start();
@@ -273,18 +275,19 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   }
 
   /**
-   * Hands leadership over if this member has it, so that the cluster goes on without an election
-   * time-out. Resolves when another member leads or `timeoutMs` are over.
+   * Transfers leadership if this member is the leader, so that the cluster need not wait for an
+   * election timeout. Resolves when another member is the leader, or after `timeoutMs`.
    */
   async handOver(withinMs: number): Promise<void> {
     this.#stopping = true;
-    // An etcd chooses the one that has been connected the longest, looks once a tick, and serves its clients until then.
+    // etcd picks the longest-connected peer, polls once per tick, and keeps serving clients in the
+    // meantime.
     const { failover, tickMs } = this.#options;
     const asEtcd = failover === 'etcd' ? { upSince: this.#upSince, lookMs: tickMs } : {};
     await this.#leadElsewhere(withinMs, asEtcd);
   }
 
-  /** Ends everything but the files; requests that are still open fail. */
+  /** Stops everything except the storage. Pending requests fail. */
   async close(): Promise<void> {
     this.#stopping = true;
     this.#knownPeers.close();
@@ -308,13 +311,16 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.#campaignEarly();
   }
 
+  /** Called before each iteration of the host loop. */
   beforeTurn(): void {
     const isNew = this.#core.leader !== undefined && !this.#leadership.isNoted(this.#core);
-    // A quick member asks a new leader for all that is open, once it is noted: what went now would go twice.
+    // In `quick` mode, all pending requests are resent once the new leader is recorded. Anything
+    // sent now would be sent twice.
     if (isNew && this.#options.failover === 'quick') return;
     this.#proposer.flush();
     for (const reads of this.#allReads) reads.flush();
-    // A leader would judge by them, and count a removed member again.
+    // With a stale membership, a leader would validate changes against it and make a removed member
+    // a voter again.
     if (!this.#host.hasOldMembers) this.#changes.flush();
   }
 
@@ -347,7 +353,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   }
 
   onApplied(): void {
-    // Clients wait until the member is ready, and need not wait for the next tick, too.
+    // Clients wait until the member is ready, so do not delay publishing until the next tick.
     if (!this.#housekeeping.isPublished) this.#housekeeping.announce(this.#core.leader);
     for (const reads of this.#allReads) reads.applied();
   }
@@ -383,9 +389,9 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.onRemoved();
   }
 
-  /** Names, addresses or membership changed: the transport follows. */
+  /** Updates the transport after names, addresses or the membership changed. */
   onClusterData(): void {
-    // The state is restored before there is a transport.
+    // The constructor restores the state before it creates the transport.
     if (!this.#isStarted) return;
     this.transport.setPeers(this.#knownPeers.list());
     this.transport.setRemoved(this.#applier.members.removed);
@@ -398,7 +404,10 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.#host.step(message);
   }
 
-  /** A request of another member's client, or the leader's answer to one of this member's. */
+  /**
+   * Handles a client request that a peer forwarded, or the leader's response to a request that this
+   * member forwarded.
+   */
   onHostMessage(from: NodeId, message: HostMessage): void {
     switch (message.kind) {
       case 'propose':
@@ -438,7 +447,11 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.#core.reportSnapshot(to, arrived);
   }
 
-  /** Without any leader's entry its data are lost, and it must not vote. A vote alone raises the term. */
+  /**
+   * A peer reports that this member has run before. If the log has no entry from any leader, the
+   * member has lost its data and must not vote. The check uses the last entry's term, because
+   * voting alone raises the current term.
+   */
   onStartedBefore(): void {
     if (this.#core.lastTerm <= firstTerm) this.onFatal(bootstrappedBefore(this.memberId));
   }
@@ -462,8 +475,9 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     this.stats.onUnreachable(node);
     this.#core.reportUnreachable(node);
     if (node === this.#core.leader) this.#failover.leaderUnreachable();
-    // Its process is gone: whatever it was doing as a leader is over. The core checks that this
-    // was the leader, and whether it may be quick; log, term and vote rules stay as they are.
+    // A refused connection means that the peer's process has exited, so it cannot be leading
+    // anymore. The core checks that the peer was the leader and whether an early election is
+    // allowed. The rules for logs, terms and votes are unaffected.
     if (reason === 'refused') {
       this.#ended.add(node);
       this.#core.leaderLost(node);
@@ -472,15 +486,15 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   }
 
   onRemoved(): void {
-    // Nobody will answer for this member any more: who waits is told now.
+    // No pending request will get a response anymore, so fail them all now.
     this.#failAll();
     this.#options.onRemoved();
   }
 
-  // own affairs
+  // Internals
 
   readonly #schedule = (): void => {
-    // Whoever asks a member that has ended would wait for ever.
+    // Requests to a stopped member would otherwise wait forever.
     if (this.#host.isClosed) this.#failAll();
     else this.#host.schedule();
   };
@@ -496,7 +510,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   ): Promise<void> {
     const { clock } = this.#options;
     const schedule = (): void => this.#host.schedule();
-    // Nothing is appended from then on.
+    // Flush now, because nothing can be appended once the transfer has started.
     this.#proposer.flush(false);
     const { transport } = this;
     return handOver({ core: this.#core, transport, clock, schedule, withinMs, ...more });
@@ -512,7 +526,10 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   }
 }
 
-/** State and log take what the disk held. To keep it here as well would double the memory of a large store. */
+/**
+ * Drops the recovered data, which the state and the log now own. A second copy would double the
+ * memory use of a large store.
+ */
 function withoutContent({ entries, ...rest }: RecoveredState): RecoveredState {
   return { ...rest, snapshot: undefined, entries: entries.slice(-1) };
 }

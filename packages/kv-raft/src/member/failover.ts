@@ -1,4 +1,5 @@
-// What becomes of clients' requests when the leader is lost: as in etcd, or as quick as can be.
+// Failover policies, which decide what happens to client requests when the leader is lost. One
+// behaves like etcd, and the other recovers as quickly as possible.
 import type { Clock } from '@corral/kit';
 import type { NodeId, RaftConfig, RaftNode } from '@corral/raft';
 import type { RequestFailure } from './backend.js';
@@ -12,20 +13,20 @@ import type { Failover } from '../config/failover.js';
 import { isOfV3 } from '../disk/request-codec.js';
 
 export interface FailoverRules {
-  /** The leader is lost. Another one may be found at once. */
+  /** The leader was lost. `onLeaderElected` may follow immediately. */
   leaderLost(): void;
-  /** A leader is known: another one, or the same in a later term. */
+  /** There is a new leader, or the same leader in a later term. */
   leaderFound(): void;
-  /** The connection to the leader has ended. */
+  /** The connection to the leader was closed. */
   leaderUnreachable(): void;
   /**
-   * A leader did not append a request; `isLocal`: this member leads. True: the request waits for the next
-   * tick, and goes to whoever leads then.
+   * Handles a proposal that the leader did not append. `isLocal` is true if this member is that
+   * leader. Returns true if the proposal will be sent to the current leader at the next tick.
    */
   asksAgain(sequence: number, wasHere: boolean): boolean;
-  /** Why a proposal whose time is over came to nothing. */
+  /** Returns the failure to report for a proposal that timed out. */
   causeOf(proposal: Unanswered): RequestFailure;
-  /** Why a read whose time is over did. */
+  /** Returns the failure to report for a read that timed out. */
   causeOfRead(startedAt: number): RequestFailure;
 }
 
@@ -34,7 +35,7 @@ export type FailoverParts = {
   readonly core: Pick<RaftNode, 'leader' | 'role' | 'voters'>;
   readonly electionTimeoutMs: number;
   readonly leadership: Pick<Leadership, 'changes' | 'leaderSince' | 'leaderlessSince'>;
-  /** Peers that are connected, and since when. */
+  /** The time at which each connected peer connected. */
   readonly upSince: ReadonlyMap<NodeId, number>;
   readonly proposals: Proposals;
   readonly changes: MemberChanges;
@@ -43,9 +44,9 @@ export type FailoverParts = {
 
 export type Paces = {
   readonly elections: Partial<Pick<RaftConfig, 'quickAttempts'>>;
-  /** After so long without an answer, a proposal goes to the leader again. */
+  /** How long a proposal waits for a response before it is resent to the leader. */
   readonly resendMs: number;
-  /** The same for a question for a read index of the v2 API. */
+  /** How long a ReadIndex request of the v2 API waits for a response before it is resent. */
   readonly readRetryMs: number | undefined;
 };
 
@@ -56,15 +57,15 @@ export function pacesOf(failover: Failover, electionTimeoutMs: number): Paces {
 }
 
 /**
- * How long a connection to another member lasts without a word from it. Those of etcd last until the system ends
- * them, so what was said to a member that is paused, or behind a cut, arrives in the end. (etcd 3.5 and later:
- * the time-outs of rafthttp have had no effect since)
+ * How long a peer connection stays open without receiving anything. etcd's connections stay open
+ * until the operating system closes them, so messages to a paused or partitioned member arrive
+ * eventually. (rafthttp's timeouts have had no effect since etcd 3.5.)
  */
 export function silenceMsOf(failover: Failover, electionTimeoutMs: number): number {
   return failover === 'quick' ? electionTimeoutMs : silenceMsMax;
 }
 
-/** Whatever may have got lost is asked again: clients see that a request takes longer, and nothing else. */
+/** Retries every request that may have been lost, so clients notice only a delay. */
 export class QuickFailover implements FailoverRules {
   readonly #parts: FailoverParts;
 
@@ -108,14 +109,14 @@ export class QuickFailover implements FailoverRules {
 }
 
 /**
- * A request goes to one leader, once. If that was lost, its client may wait in vain until the request's time is over,
- * and does not learn what became of it: a leader that comes back hands on what it finds. (etcd 3.6,
- * etcdserver/v3_server.go, rafthttp/peer.go)
+ * Sends each request to one leader, once. If that leader is lost, the client may wait until the
+ * request times out, and the outcome is unknown, because a leader that comes back relays the
+ * requests that it had received. (etcd 3.6, etcdserver/v3_server.go, rafthttp/peer.go)
  */
 export class EtcdFailover implements FailoverRules {
   readonly #parts: FailoverParts;
   readonly #etcdReads: EtcdReads;
-  /** When this member last came to lead: only a leader tells its clients of the one before. */
+  /** When this member last became leader. Only the new leader tells its clients that the previous leader failed. */
   #electedAt: number | undefined;
 
   constructor(parts: FailoverParts, etcdReads: EtcdReads) {
@@ -126,7 +127,7 @@ export class EtcdFailover implements FailoverRules {
   leaderLost(): void {
     const { proposals, reads } = this.#parts;
     proposals.loseQueued();
-    // What the lost leader has may be applied much later.
+    // Proposals that the lost leader received may still be applied much later.
     proposals.beginSession();
     reads.loseAll();
   }
@@ -134,24 +135,24 @@ export class EtcdFailover implements FailoverRules {
   leaderFound(): void {
     const { core, clock, leadership } = this.#parts;
     if (core.role === 'leader') this.#electedAt = clock.now();
-    // Before the first one, etcd does not answer clients yet.
+    // The first election is not a leader change, because etcd does not serve clients before it.
     if (leadership.changes > 1) this.#etcdReads.leaderChanged();
   }
 
   leaderUnreachable(): void {
-    // It may be back before another one leads.
+    // Do nothing, because the leader may come back before another one is elected.
   }
 
   asksAgain(sequence: number, wasHere: boolean): boolean {
     const { proposals } = this.#parts;
     const data = proposals.dataOf(sequence);
-    // Clients of v2, and those of other members, hear nothing of it.
+    // Only local v3 clients get an error. v2 clients and the clients of other members are not notified.
     if (wasHere && data !== undefined && isOfV3(data)) proposals.refuse(sequence, 'E_RAFT_DROPPED');
     return false;
   }
 
   causeOf({ startedAt, sentAt, data }: Unanswered): RequestFailure {
-    // It has not got as far as Raft.
+    // The request never reached Raft.
     if (sentAt === undefined && isOfV3(data)) return 'E_RAFT_NEVER_SENT';
     return this.causeOfRead(startedAt);
   }
@@ -163,7 +164,8 @@ export class EtcdFailover implements FailoverRules {
     }
     const { leader, role, voters } = core;
     if (leader === undefined) return 'E_RAFT_TIMEOUT';
-    // A leader needs a majority with itself, any other member its leader.
+    // A leader must be connected to a quorum, counting itself. Any other member must be connected
+    // to the leader.
     const peers = role === 'leader' ? [...voters] : [leader];
     const needed = role === 'leader' ? Math.floor(voters.size / 2) : 1;
     const there = peers.filter((id) => (upSince.get(id) ?? Infinity) < startedAt).length;
@@ -171,7 +173,7 @@ export class EtcdFailover implements FailoverRules {
   }
 }
 
-/** Within two election time-outs before an election. */
+/** Whether a request started within two election timeouts before `electedAt`. */
 function beganBefore(
   startedAt: number,
   electedAt: number | undefined,

@@ -1,7 +1,8 @@
-// When log entries that older versions do not understand may go into the log: commands of the v3 API, and
-// learners. A member that gets one it does not know stops for good. Each member publishes what it
-// understands, and tells it anew on each connection, since it may have been started with another version
-// meanwhile. From the first such entry on there is no way back: older members are turned away.
+// Decides when the log may contain entries that older versions do not support: v3 commands and
+// learners. A member that receives an unsupported entry stops permanently. Each member publishes
+// its entry level, and reports it again on every connection, because it may have been restarted
+// with another version. The first such entry is irreversible: older members are rejected from then
+// on.
 import type { Logger } from '@corral/kit';
 import type { Entry, NodeId } from '@corral/raft';
 import type { Applier } from './applier.js';
@@ -10,17 +11,17 @@ import { levelOfEntries, entryLevel, startWithV3 } from '../disk/entry-level.js'
 
 export type FeatureGateOptions = {
   readonly self: NodeId;
-  /** This member's own level. */
+  /** The highest entry level that this member supports. */
   readonly level: number;
   readonly applier: Applier;
-  /** The term that this member knows. */
+  /** Returns this member's current term. */
   readonly term: () => number;
   readonly logger: Logger;
-  /** Called once a level: members that understand less must get no entry from now on. */
+  /** Called once for each level reached. From then on, members with a lower level must not receive entries. */
   readonly onLevel: (level: number) => void;
 };
 
-/** By the first text another member recognises the refusal of a command. */
+/** Other members recognize a rejected v3 command by the first of these prefixes. */
 const refusalBegins = {
   [entryLevel.v3]: 'the v3 API begins when all members serve it; not yet: ',
   [entryLevel.learners]:
@@ -31,9 +32,9 @@ type GatedLevel = keyof typeof refusalBegins;
 
 export class FeatureGate {
   readonly #options: FeatureGateOptions;
-  /** The levels that connected members told on this connection. */
+  /** The level that each connected peer reported on its current connection. */
   readonly #said = new Map<NodeId, number>();
-  /** The level that every member needs, by the entries in the log and by what came of them in the state. */
+  /** The level that every member must support, given the entries in the log and the applied state. */
   #reached: number = entryLevel.v2;
 
   constructor(options: FeatureGateOptions) {
@@ -44,7 +45,10 @@ export class FeatureGate {
     return reason.startsWith(refusalBegins[entryLevel.v3]);
   }
 
-  /** Looks at entries before anybody else gets them from here, and at what has been applied. */
+  /**
+   * Raises the required level to match `entries` and the applied state. Must be called before the
+   * entries are sent to any peer.
+   */
   look(entries: readonly Entry[]): void {
     if (this.#reached === entryLevel.learners) return;
     const level = Math.max(this.#appliedLevel(), levelOfEntries(entries));
@@ -63,11 +67,11 @@ export class FeatureGate {
     this.#said.delete(node);
   }
 
-  /** Why a leader may not propose an entry of that level now. */
+  /** Returns the reason why a leader may not yet propose an entry of `level`, or undefined if it may. */
   whyNot(level: GatedLevel = entryLevel.v3): string | undefined {
     if (this.#reached >= level) return undefined;
     const { members, appliedTerm } = this.#options.applier;
-    // A new leader may have yet to apply what members published under the last one.
+    // A new leader may not have applied what the members published under the previous leader.
     const isUpToDate = appliedTerm === this.#options.term();
     const hasStarted = (id: NodeId): boolean =>
       this.#said.has(id) || members.understands(id) !== undefined;
@@ -79,14 +83,14 @@ export class FeatureGate {
       : `${refusalBegins[level]}${behind.map(nameOf).join(', ')}`;
   }
 
-  /** Does the member understand such entries, as far as is known? */
+  /** Whether the member is known to support entries of `level`. */
   serves(id: NodeId, level: GatedLevel = entryLevel.v3): boolean {
     const { self, level: own, applier } = this.#options;
     const known = id === self ? own : (this.#said.get(id) ?? applier.members.levelOf(id));
     return known >= level;
   }
 
-  /** In words for the client of a follower whose leader would not understand it. */
+  /** Formats the error for a follower's client when the leader `id` does not support the request. */
   refusalOf(id: NodeId, level: GatedLevel = entryLevel.v3): string {
     const member = this.#options.applier.members.get(id);
     return `${refusalBegins[level]}${member === undefined ? id : nameOf(member)}`;

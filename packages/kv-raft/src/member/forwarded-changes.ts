@@ -1,5 +1,5 @@
-// Membership changes between members: a follower hands its client's change to the leader, which answers if it refuses.
-// `MemberChanges` asks again for what gets lost.
+// Forwards membership changes from a follower to the leader, which responds only if it rejects the
+// change. `MemberChanges` resends requests that get lost.
 import type { NodeId } from '@corral/raft';
 import type { MemberRefusal } from './backend.js';
 import { changeKinds } from './change-rules.js';
@@ -19,7 +19,7 @@ export class ForwardedChanges {
     this.#options = options;
   }
 
-  /** False: the leader cannot be reached now. */
+  /** Returns false if the leader is not reachable. */
   send(leader: NodeId, request: ChangeRequest): boolean {
     const { transport } = this.#options;
     if (!transport.connected(leader)) return false;
@@ -44,7 +44,7 @@ export class ForwardedChanges {
   }
 }
 
-/** Throws on what another member of ours would not send. */
+/** Throws on any request that a Corral member would not send. */
 function readChangeRequest(parsed: unknown): ChangeRequest {
   const { kind, id, peerUrls, session, sequence } = (parsed ?? {}) as Partial<ChangeRequest>;
   const isChange = kind !== undefined && changeKinds.includes(kind);

@@ -1,5 +1,6 @@
-// A member without space for its log: it refuses what its clients write, and does not lead. What the
-// others go on to commit would wait in a leader's memory for its disk.
+// Handles a full disk: the member rejects its clients' writes and gives up leadership. If it stayed
+// leader, the entries that the other members keep committing would pile up in its memory, waiting
+// to be saved.
 import type { Logger } from '@corral/kit';
 import type { RaftHost } from './raft-host.js';
 import type { Storage } from '../disk/storage.js';
@@ -8,7 +9,7 @@ export type FullDiskOptions = {
   readonly storage: Pick<Storage, 'onSpace'>;
   readonly logger: Logger;
   readonly host: Pick<RaftHost, 'isSaving'>;
-  /** Does nothing on a member that does not lead; resolves when it is over, whether it worked or not. */
+  /** Does nothing unless this member is the leader. Resolves when the attempt is over, even if it failed. */
   readonly leadElsewhere: () => Promise<void>;
 };
 
@@ -32,8 +33,9 @@ export class FullDisk {
   }
 
   /**
-   * It may have come to lead since, or nobody could take over. Only a save that waits does harm: where
-   * the disks of all are full, leadership would go round for nothing.
+   * Retries the transfer, because this member may have become leader since the disk filled up, or
+   * no peer could take over. It only does so while a save is blocked. Otherwise leadership would
+   * rotate pointlessly when all disks are full.
    */
   tick(): void {
     if (this.#isFull && this.#options.host.isSaving) this.#handOver();

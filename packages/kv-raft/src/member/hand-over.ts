@@ -1,10 +1,11 @@
-// A leader that is about to stop asks another member to lead (dissertation 3.10), so that the cluster goes on
-// without an election time-out. Nothing is appended until that member has the whole log.
+// Leadership transfer (Raft thesis 3.10). A leader that is about to stop passes leadership on, so
+// that the cluster need not wait for an election timeout. Nothing is appended until the target has
+// the entire log.
 import type { Clock } from '@corral/kit';
 import type { NodeId, RaftNode } from '@corral/raft';
 import type { Transport } from '../peer/transport.js';
 
-/** Does nothing on a member that does not lead. Resolves when another leads or time is over. */
+/** Does nothing unless this member is the leader. Resolves when another member is the leader, or on timeout. */
 export async function handOver(options: {
   readonly core: RaftNode;
   readonly transport: Pick<Transport, 'connected'>;
@@ -12,7 +13,10 @@ export async function handOver(options: {
   readonly schedule: () => void;
   readonly withinMs: number;
   readonly lookMs?: number;
-  /** Chooses the member that has been connected the longest, as etcd does; default: the one that is furthest ahead. */
+  /**
+   * If set, the target is the longest-connected member, as in etcd. By default it is the member
+   * with the most complete log.
+   */
   readonly upSince?: ReadonlyMap<NodeId, number> | undefined;
 }): Promise<void> {
   const { core, transport, upSince } = options;
@@ -23,7 +27,10 @@ export async function handOver(options: {
   if (core.role === 'leader' && best !== undefined) await handOverTo(best[0], options);
 }
 
-/** True when another member leads; false when this one does not lead, or time is over. */
+/**
+ * Resolves to true once another member is the leader, and to false if this member is not the leader
+ * or the transfer times out.
+ */
 export async function handOverTo(
   member: NodeId,
   options: {
@@ -31,7 +38,7 @@ export async function handOverTo(
     readonly clock: Clock;
     readonly schedule: () => void;
     readonly withinMs: number;
-    /** Between two looks at who leads. */
+    /** How often to check who the leader is. */
     readonly lookMs?: number;
   },
 ): Promise<boolean> {

@@ -1,10 +1,11 @@
-// For how long other members have been connected as etcd would see it, whose connections last for some time while the
-// other side is silent: paused, or behind a cut. This member may give them up sooner, and dials again.
+// Tracks how long each peer has been connected, as etcd would see it. etcd's connections survive
+// for a while when the peer is paused or partitioned, whereas this member may close them sooner and
+// redial.
 import type { Clock } from '@corral/kit';
 import type { NodeId } from '@corral/raft';
 import type { PeerDownReason } from '../peer/transport.js';
 
-/** etcd's connections end when a machine has answered none of nine probes, one each 30 s. (TCP's keep-alive) */
+/** etcd's connections close after nine unanswered TCP keep-alive probes, sent 30 s apart. */
 export const silenceMsMax = 300_000;
 
 export class HeldConnections {
@@ -12,7 +13,7 @@ export class HeldConnections {
   readonly #restMs: number;
   readonly #peers = new Map<NodeId, { readonly since: number; silentSince: number }>();
 
-  /** `silenceMs`: how long a member was silent that is told to be. */
+  /** `silenceMs` is how long a peer has already been silent when the transport reports it as silent. */
   constructor(clock: Clock, silenceMs: number) {
     this.#clock = clock;
     this.#restMs = silenceMsMax - silenceMs;
@@ -29,7 +30,7 @@ export class HeldConnections {
     else if (peer !== undefined) peer.silentSince = Math.min(peer.silentSince, this.#clock.now());
   }
 
-  /** Undefined for a member that is not connected. */
+  /** Returns undefined if the peer is not connected. */
   heldMs(id: NodeId): number | undefined {
     const peer = this.#held(id);
     return peer && this.#clock.now() - peer.since;

@@ -1,5 +1,6 @@
-// The commands that a member proposes by itself: its name and client URLs, the cluster's version,
-// and the expiry of keys. Called at every tick; each has at most one proposal under way.
+// The commands that a member proposes on its own: publishing its name and client URLs, setting the
+// cluster version, and expiring keys. Runs on every tick, with at most one pending proposal for
+// each task.
 import type { NodeId, RaftNode } from '@corral/raft';
 import type { Applier } from './applier.js';
 import { clusterVersionCommand, firstTerm, publishCommand } from './members.js';
@@ -20,7 +21,7 @@ export type HousekeepingOptions = {
   readonly proposals: Proposals;
 };
 
-/** Expired keys are looked for this often (etcd: 500 ms). */
+/** How often to check for expired keys (500 ms, as in etcd). */
 const expireEveryMs = 500;
 
 export class Housekeeping {
@@ -39,7 +40,7 @@ export class Housekeeping {
     this.#member = options.options;
   }
 
-  /** The cluster has held this member's name and client URLs in this life. */
+  /** Whether this process has seen its name and client URLs in the cluster state. */
   get isPublished(): boolean {
     return this.#isPublished;
   }
@@ -51,16 +52,17 @@ export class Housekeeping {
     this.#tellVersion();
   }
 
-  /** Publishes this member's name and client URLs until the cluster holds them. */
+  /** Publishes this member's name and client URLs, unless the cluster state already has them. */
   announce(leader: NodeId | undefined): void {
-    // Only with an entry of a leader on the disk: by an empty log others know a member that lost its data.
+    // Wait until an entry from a leader is on disk. A member that has published but has an empty
+    // log is assumed to have lost its data.
     if (leader !== undefined && this.#options.applier.appliedTerm > firstTerm) this.#publish();
   }
 
-  /** A new leader writes the cluster's version once. */
+  /** Called when this member becomes leader. Sets the initial cluster version if there is none. */
   startLeading(): void {
     const { applier, proposals } = this.#options;
-    // What it proposed when it led before may be lost, and has no answer for long.
+    // Proposals from an earlier term as leader may be lost, and would take a long time to time out.
     this.#expiring = false;
     this.#raising = false;
     if (applier.members.clusterVersion !== undefined) return;
@@ -71,7 +73,7 @@ export class Housekeeping {
     });
   }
 
-  /** The cluster has the lowest version of its members, and never goes back. (etcd, server.go) */
+  /** The cluster version is the lowest version of all members, and never decreases. (etcd, server.go) */
   #raiseVersion(): void {
     const { applier, proposals } = this.#options;
     const { logger } = this.#member;
@@ -87,7 +89,7 @@ export class Housekeeping {
     });
   }
 
-  /** In etcd's words: scripts wait for them before they ask for the v3 API. */
+  /** Logs etcd's exact message, which scripts wait for before they use the v3 API. */
   #tellVersion(): void {
     const { clusterVersion: now = clusterVersion } = this.#options.applier.members;
     if (now === this.#toldVersion) return;
@@ -122,7 +124,7 @@ export class Housekeeping {
       });
   }
 
-  /** Requests for one member would reach another, and its health would be that of the other. */
+  /** With shared URLs, requests and health checks meant for one member would reach another. */
   #warnOfSharedUrls(clientUrls: readonly string[]): void {
     const { memberId, applier } = this.#options;
     for (const other of applier.members.list()) {
@@ -137,7 +139,7 @@ export class Housekeeping {
     }
   }
 
-  /** The leader's clock decides what has expired; the entry says so to everybody. */
+  /** Keys expire by the leader's clock. The entry carries the leader's time to all members. */
   #expireKeys(): void {
     const { applier, proposals } = this.#options;
     const { clock } = this.#member;
@@ -151,7 +153,7 @@ export class Housekeeping {
   }
 }
 
-/** A member with v2 alone tells of neither. */
+/** A v2-only member publishes neither level nor version, so its version is not compared. */
 function sameUnderstanding(
   known: Understands | undefined,
   { level, version }: Understands,
@@ -159,7 +161,7 @@ function sameUnderstanding(
   return known?.level === level && (level === entryLevel.v2 || known.version === version);
 }
 
-/** With patch 0; undefined while one is not known. */
+/** Returns the lowest version with its patch number set to 0, or undefined if any version is unknown. */
 function lowestVersion(versions: readonly (string | undefined)[]): string | undefined {
   let lowest: string | undefined;
   for (const version of versions) {

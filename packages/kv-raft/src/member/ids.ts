@@ -1,23 +1,23 @@
-// Member and cluster ids as etcd reckons them: the first eight bytes of a SHA-1, printed as hex
+// Computes member and cluster IDs as etcd does: the first eight bytes of a SHA-1 hash, in hex
 // without leading zeros. (etcd 2.3, etcdserver/member.go and cluster.go)
 import { createHash } from 'node:crypto';
 import { CodedError } from '@corral/kit';
 import type { NodeId } from '@corral/raft';
 
-/** Ends the start: exit 1, with etcd's own words in the message. */
+/** Aborts startup with exit code 1. The message includes etcd's wording. */
 export class LostDataError extends CodedError<'E_BOOTSTRAPPED_BEFORE'> {}
 
-/** The id of a member of a new cluster; the token is the cluster's token or its discovery URL. */
+/** Computes the ID of a founding member. `token` is the cluster token or the discovery URL. */
 export function memberId(peerUrls: readonly string[], token: string): NodeId {
   return firstBytes([...peerUrls].sort().join('') + token);
 }
 
-/** The id of a member that is added to a running cluster at `wallTime` (epoch milliseconds). */
+/** Computes the ID of a member that is added to a running cluster at `wallTime` (epoch milliseconds). */
 export function runtimeMemberId(peerUrls: readonly string[], wallTime: number): NodeId {
   return firstBytes([...peerUrls].sort().join('') + String(Math.floor(wallTime / 1000)));
 }
 
-/** The id of the cluster that these members begin. */
+/** Computes the cluster ID from the IDs of the founding members. */
 export function clusterId(memberIds: readonly NodeId[]): string {
   const sorted = memberIds.map((id) => BigInt(`0x${id}`)).sort((a, b) => (a < b ? -1 : 1));
   const bytes = Buffer.alloc(8 * sorted.length);
@@ -26,8 +26,9 @@ export function clusterId(memberIds: readonly NodeId[]): string {
 }
 
 /**
- * The id of a cluster that begins with data. Members that were given different ones never agree on a state, so
- * they must not meet; nor must members of the cluster from which the data are.
+ * Computes the ID of a cluster that starts with existing data. Members that start with different
+ * data can never agree on a state, so they get different cluster IDs. The ID also differs from that
+ * of the cluster that the data came from.
  */
 export function clusterIdWithData(id: string, data: Iterable<Uint8Array>): string {
   const hash = createHash('sha1').update(id);
@@ -43,12 +44,12 @@ function idIn(digest: Buffer): string {
   return digest.readBigUInt64BE(0).toString(16);
 }
 
-/** Order of hex ids by their numeric value. */
+/** Compares hex IDs by numeric value. */
 export function compareIds(a: string, b: string): number {
   return a.length - b.length || (a < b ? -1 : a > b ? 1 : 0);
 }
 
-/** For a member that others know, and whose own log is empty. */
+/** The error for a member that its peers have seen before, but whose log is empty. */
 export function bootstrappedBefore(memberId: NodeId): LostDataError {
   return new LostDataError(
     'E_BOOTSTRAPPED_BEFORE',

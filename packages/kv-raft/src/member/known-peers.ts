@@ -1,5 +1,5 @@
-// The peers that a member connects to: the members of the log, until it has read that far also those that it was
-// started with, and those that were removed a moment ago. It also tells which of them have taken part before.
+// Tracks the peers that a member connects to: the members in its log, the seed peers until the log
+// includes this member, and recently removed members. Also tracks which peers have started before.
 import type { Clock, Timer } from '@corral/kit';
 import type { Entry, NodeId } from '@corral/raft';
 import type { PeerAddress } from '../peer/transport.js';
@@ -14,15 +14,15 @@ export type KnownPeersOptions = {
   readonly members: Members;
   readonly seeds: readonly PeerAddress[];
   readonly clock: Clock;
-  /** How long the connection of a removed member stays. */
+  /** How long to keep the connection to a removed member. */
   readonly lingerMs: number;
-  /** That time is over for one. */
+  /** Called when `lingerMs` has elapsed for a removed member. */
   readonly onGone: () => void;
 };
 
 export class KnownPeers {
   readonly #options: KnownPeersOptions;
-  /** Members that publish their URLs in entries which may not be applied yet. */
+  /** Members that published their URLs in an entry that may not be applied yet. */
   readonly #publishing = new Set<NodeId>();
   readonly #leaving = new Map<NodeId, Timer>();
 
@@ -31,8 +31,9 @@ export class KnownPeers {
   }
 
   /**
-   * Looks at entries before they are applied: without a leader they wait, and a member that has lost its data could
-   * vote meanwhile. True when they tell something new.
+   * Records the members that publish in `entries`, and returns true if any is new. This cannot wait
+   * until the entries are applied, which needs a leader, because a member that lost its data could
+   * vote in the meantime.
    */
   look(entries: readonly Entry[]): boolean {
     const before = this.#publishing.size;
@@ -43,12 +44,13 @@ export class KnownPeers {
     return this.#publishing.size > before;
   }
 
-  /** All but this member. */
+  /** Returns all peers, excluding this member. */
   list(): readonly PeerAddress[] {
     const { self, members, seeds } = this.#options;
     const isThere = members.get(self) !== undefined;
-    // Where the log does not reach its own beginning yet, this member began later than that: the
-    // members there may be gone or have moved, and the seeds know whether it was removed meanwhile.
+    // Until the log includes this member, the membership in it is older than this member, and those
+    // members may be gone or have moved. Add the seeds, which also know whether this member has
+    // been removed since.
     const peers = [...members.list(), ...(isThere ? [] : seeds)];
     const known = new Map(
       peers.map(({ id, peerUrls }) => {
@@ -57,14 +59,14 @@ export class KnownPeers {
       }),
     );
     known.delete(self);
-    // Without addresses: who has left is not dialled any more.
+    // Removed members get no URLs, so that they are not dialed again.
     const leaving = [...this.#leaving.keys()].map((id) => ({ id, peerUrls: [] }));
     return [...known.values(), ...leaving];
   }
 
   /**
-   * A member was removed. Its connection stays a while longer, so that it hears of that and of all that came
-   * before: only then can it tell its clients what has happened.
+   * Keeps the connection to a removed member open for a while, so that it receives its removal and
+   * all earlier entries. It needs them to report the outcome of its clients' requests.
    */
   removed(member: NodeId): void {
     const { clock, lingerMs, onGone } = this.#options;
@@ -81,7 +83,7 @@ export class KnownPeers {
   }
 }
 
-/** The member that publishes its URLs in this entry. */
+/** Returns the member that publishes its URLs in this entry, if any. */
 export function publisherIn({ data }: Entry): NodeId | undefined {
   return publication.exec(pathSetBelow(data, membersPath) ?? '')?.[1];
 }

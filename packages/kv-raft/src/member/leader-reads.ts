@@ -1,5 +1,5 @@
-// The read indexes that the leader confirms: it asks its core for its own clients and for those of other members;
-// a follower asks the leader.
+// Routes ReadIndex requests. A follower sends them to the leader. The leader passes them to its
+// Raft core, both for local clients and for those of other members.
 import type { NodeId, RaftNode } from '@corral/raft';
 import type { Reads } from './read-barrier.js';
 import type { Transport } from '../peer/transport.js';
@@ -7,13 +7,16 @@ import type { Transport } from '../peer/transport.js';
 export type LeaderReadsOptions = {
   readonly core: Pick<RaftNode, 'leader' | 'role' | 'requestRead'>;
   readonly transport: Pick<Transport, 'connected' | 'sendHost'>;
-  /** Those of this member's clients. */
+  /** The read queues of this member's clients. */
   readonly reads: Iterable<Pick<Reads, 'confirm' | 'fail'>>;
 };
 
 export class LeaderReads {
   readonly #options: LeaderReadsOptions;
-  /** By the core's read id: a round of the member that asks; undefined is this one. */
+  /**
+   * Pending requests by the core's read ID. `from` is the requesting peer, and is undefined for a
+   * local request.
+   */
   readonly #asked = new Map<number, { readonly from?: NodeId; readonly round: number }>();
   #nextId = 1;
 
@@ -21,7 +24,7 @@ export class LeaderReads {
     this.#options = options;
   }
 
-  /** Asks whoever leads to confirm a round; false when nobody can be asked now. */
+  /** Asks the leader to confirm a round. Returns false if no leader can take the request. */
   ask(round: number): boolean {
     const { core, transport } = this.#options;
     const { leader, role } = core;
@@ -31,12 +34,18 @@ export class LeaderReads {
     return true;
   }
 
-  /** Another member asks this one, which it takes for its leader: the core counts on that (`askerConfirms`). */
+  /**
+   * Handles a request from a peer. The peer considers this member its leader, and the core relies
+   * on that (`askerConfirms`).
+   */
   askedBy(from: NodeId, round: number): void {
     if (!this.#askCore({ from, round })) this.#answer(from, round, undefined);
   }
 
-  /** The core's answer: the index that a read must have applied, or undefined for "failed". */
+  /**
+   * Handles the core's result. `index` must be applied before the read is served, and is undefined
+   * if the request failed.
+   */
   answered(id: number, index: number | undefined): void {
     const asked = this.#asked.get(id);
     if (asked === undefined) return;
@@ -46,7 +55,7 @@ export class LeaderReads {
     else this.confirmed(round, index);
   }
 
-  /** What the leader says to a question of this member; undefined for "failed". */
+  /** Handles the leader's response to a request from this member. `index` is undefined if the request failed. */
   confirmed(round: number, index: number | undefined): void {
     for (const reads of this.#options.reads) {
       if (index === undefined) reads.fail(round);

@@ -1,5 +1,5 @@
-// Who leads, since when, and for how long nobody has: what time-outs, statistics and the early
-// campaign need to know.
+// Tracks the current leader, when it was elected, and how long there has been none. Used for
+// timeouts, statistics and the early campaign.
 import type { Clock, Logger } from '@corral/kit';
 import type { NodeId, SoftState } from '@corral/raft';
 import { compareIds } from './ids.js';
@@ -9,11 +9,11 @@ export class Leadership {
   readonly #clock: Clock;
   readonly #logger: Logger;
   #soft: SoftState;
-  /** Monotonic ms: since when this leader is known. */
+  /** When the current leader became known, in monotonic milliseconds. */
   leaderSince: number | undefined;
-  /** The same moment as a wall time, for people. */
+  /** `leaderSince` as wall-clock time, for display. */
   leaderSinceWallTime: number | undefined;
-  /** Monotonic ms: since when no leader is known; undefined while there is one. */
+  /** When the leaderless period started, in monotonic milliseconds. Undefined while there is a leader. */
   leaderlessSince: number | undefined;
   changes = 0;
 
@@ -25,19 +25,19 @@ export class Leadership {
     this.leaderlessSince = options.clock.now();
   }
 
-  /** A leader was known at some time in this life. */
+  /** Whether this process has ever known a leader. */
   get seen(): boolean {
     return this.changes > 0;
   }
 
-  /** Its leader is the one that was noted last. */
+  /** Whether this leader and term are the ones that `record` saw last. */
   isNoted({ leader, term }: Pick<SoftState, 'leader' | 'term'>): boolean {
     return leader === this.#soft.leader && term === this.#soft.term;
   }
 
   /**
-   * Notes the core's new state; undefined when neither leader nor term changed. One leader may be lost and
-   * another found at once.
+   * Records the core's new soft state. Returns undefined if neither the leader nor the term
+   * changed. `lost` and `elected` can both be true.
    */
   note(soft: SoftState): { readonly lost: boolean; readonly found: boolean } | undefined {
     const before = this.#soft;
@@ -70,8 +70,9 @@ export class Leadership {
 }
 
 /**
- * A cluster that has just started need not wait for an election time-out: of those who see each other the
- * lowest id asks for a pre-vote as soon as they are a majority. Where a leader lives, it is refused.
+ * Lets a newly started cluster skip the election timeout. As soon as a quorum is connected, the
+ * member with the lowest ID among them starts a pre-vote. The pre-vote is rejected if there is
+ * already a live leader.
  */
 export function goesFirst(
   self: NodeId,

@@ -1,17 +1,17 @@
-// Bounds that a member keeps whatever its flags say.
+// Fixed limits of a member, which no flag changes.
 
-/** Bytes of entries since the last snapshot that call for a new one, if that one was not larger. */
+/** A snapshot is due after this many bytes of entries, unless the last snapshot was larger. */
 export const snapshotBytes = 64 * 1024 * 1024;
-/** A state up to this size is written again after `--snapshot-count` entries, however short they were. */
+/** A state up to this size is snapshotted every `--snapshot-count` entries, however small the entries are. */
 export const smallSnapshotBytes = 4 * 1024 * 1024;
-/** An entry takes about so much memory besides its data. */
+/** The approximate memory that an entry uses in addition to its data. */
 export const entryBytes = 200;
-/** Proposals that wait for an answer, in bytes. */
+/** The maximum total size of pending proposals. */
 export const pendingBytesMax = 128 * 1024 * 1024;
 
 /**
- * How long a request may take in ms, also without a leader: as long as etcd 2.3 holds it, so that it is
- * served when a slow start or an election ends in time.
+ * The request timeout, which also applies while there is no leader. It matches etcd 2.3, so that a
+ * request can outlast a slow start or an election.
  */
 export function requestMsMax(electionTimeoutMs: number): number {
   return 5_000 + 2 * electionTimeoutMs;

@@ -1,11 +1,11 @@
-// The seam between the replicated log and what it is replicated for. A member has several machines in
-// one Raft group: the store of the v2 API with members and users, and that of the v3 API. Each gets the
-// commands of its own kind, in the order of the log, and has a section of its own in snapshots.
+// The interface between the replicated log and its state machines. A member runs several in one
+// Raft group: the v2 store, which also holds members and users, and the v3 store. Each receives its
+// own kind of command in log order, and has its own section in snapshots.
 import type { Entry } from '@corral/raft';
 import type { SnapshotInProgress } from '@corral/store';
 import type { MachineTag } from '../disk/state-snapshot.js';
 
-/** A command that would hold up the thread: the host pulls its parts between other work. */
+/** A command that would block the event loop. The host runs its steps (`parts`) between other work. */
 export class LongCommand {
   readonly parts: Generator<undefined, unknown>;
 
@@ -13,7 +13,7 @@ export class LongCommand {
     this.parts = parts;
   }
 
-  /** For who has nothing else to do. */
+  /** Runs all remaining steps synchronously. */
   finish(): void {
     while (this.parts.next().done !== true) continue;
   }
@@ -22,21 +22,26 @@ export class LongCommand {
 export interface Machine {
   readonly tag: MachineTag;
   /**
-   * Would `apply` make sense of it? A leader asks before it appends what another member sends: what is in
-   * the log has to be applied by all, for good.
+   * Whether `apply` can handle `data`. A leader checks this before it appends a command from a
+   * peer, because every member must be able to apply whatever is in the log.
    */
   accepts(data: Uint8Array): boolean;
   /**
-   * Applies a command; gives what the client that waits for it on this member gets. Copies of a command
-   * never come here. The effect may depend on the log alone: `entry.term` is the term in which a
-   * leader took the command, the same on all members. Throws only where the member cannot go on. A `LongCommand`
-   * gives its result later; nothing else is applied until then, and readers see the state before it.
+   * Applies a command and returns the result for the local client that waits for it. Duplicate
+   * commands are filtered out beforehand. The effect must depend only on the log. `entry.term` is
+   * the term in which a leader appended the command, and is the same on all members. Throws only if
+   * the member cannot continue.
+   * A `LongCommand` delivers its result later. Until then nothing else is applied, and readers see
+   * the previous state.
    */
   apply(entry: Entry): unknown;
-  /** A consistent picture of now, without an empty chunk. */
+  /** Starts a consistent snapshot of the current state. It must not contain an empty chunk. */
   beginSnapshot(): SnapshotInProgress;
-  /** Takes the place of all content; undefined: there is none. The machine tells its own listeners. */
+  /** Replaces all content, or clears it if `chunks` is undefined. The state machine notifies its own listeners. */
   restore(chunks: Iterable<Uint8Array> | undefined): void;
-  /** The same for much content, with pauses for others. All that can be seen changes at once, behind the last one. */
+  /**
+   * Like `restore`, but yields between steps, for large states. The visible state changes
+   * atomically after the last yield.
+   */
   restoreInParts?(chunks: Iterable<Uint8Array> | undefined): Generator<undefined, void>;
 }

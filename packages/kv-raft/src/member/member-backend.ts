@@ -1,5 +1,5 @@
-// The member as the HTTP handlers see it: proposals, reads, members and views over the parts that
-// etcd-server.ts put together.
+// Implements `Backend` for the HTTP handlers (proposals, reads, membership and statistics) on top
+// of the components that etcd-server.ts creates.
 import type { RaftNode } from '@corral/raft';
 import type { Command, CommandResult, Store } from '@corral/store';
 import type { Applier } from './applier.js';
@@ -99,8 +99,9 @@ export class MemberBackend implements Backend {
     const { recovered, clock, raft, tickMs } = options;
     const { hardState, entries } = recovered;
     if (applier.appliedIndex < hardState.commit) return false;
-    // The commit index on disk may lag. What was written last was perhaps told to clients: a member
-    // without others has committed it, and where there are others, a leader soon says.
+    // The commit index on disk may lag, and clients may have seen the last entries acknowledged. A
+    // sole member has committed them. In a larger cluster, a leader will soon report the commit
+    // index.
     if (applier.appliedIndex >= (entries.at(-1)?.index ?? 0)) return true;
     const waitedMs = clock.now() - this.#startedAt;
     const hasOthers = [...applier.voters].some((id) => id !== this.memberId);
@@ -114,7 +115,7 @@ export class MemberBackend implements Backend {
   async write(command: Command): Promise<WriteOutcome> {
     const outcome = await this.#queue(command);
     if (!outcome.ok) return outcome;
-    // What the machine of v2 gives.
+    // The v2 state machine returns a `CommandResult`.
     const result = outcome.answer as CommandResult | undefined;
     return result ?? { ok: false, failure: 'E_RAFT_CANCELLED' };
   }

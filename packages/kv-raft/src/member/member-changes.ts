@@ -1,8 +1,9 @@
-// Membership changes from request to answer. Any member takes the request, if it is connected to a
-// majority that the change leaves; the leader decides whether the change is safe now, one change at a
-// time; the asker answers its client when the change is applied here. A new member is announced first,
-// and counts for a majority from when it is connected: one that never comes, for a mistyped address,
-// stops nobody.
+// Handles membership changes from request to response. Any member accepts a request if it is
+// connected to a quorum of the resulting cluster. The leader decides whether the change is safe,
+// one change at a time. The requesting member responds to its client once it has applied the
+// change.
+// A new member is only announced at first, and counts toward quorum once it connects. So a member
+// that never starts, for example because of a mistyped address, cannot block the cluster.
 import type { Clock, Logger } from '@corral/kit';
 import type { MembershipChange, NodeId, RaftNode } from '@corral/raft';
 import { entryLevel } from '../disk/entry-level.js';
@@ -14,7 +15,7 @@ import type { Members } from './members.js';
 import type { MemberMetrics } from './member-metrics.js';
 import type { FeatureGate } from './feature-gate.js';
 
-/** A change as it travels to the leader. */
+/** A change as it is sent to the leader. */
 export type ChangeRequest = WantedChange & {
   readonly session: number;
   readonly sequence: number;
@@ -25,13 +26,13 @@ type Asked = {
   readonly startedAt: number;
   readonly resolve: (outcome: MemberOutcome) => void;
   sent: boolean;
-  /** A copy of it went to an earlier leader, and may have been appended there. */
+  /** Whether a copy was sent to an earlier leader, which may have appended it. */
   resent: boolean;
-  /** What the leader said of a change that this member has yet to apply. */
+  /** The leader's rejection, held back until this member has applied the change that caused it. */
   refusal: MemberRefusal | undefined;
 };
 
-/** A change that the leader holds until the core can take it. */
+/** A change that the leader queues until the core can accept it. */
 type Held = { readonly request: ChangeRequest; readonly answer: (refusal: MemberRefusal) => void };
 
 export type MemberChangesOptions = {
@@ -45,22 +46,25 @@ export type MemberChangesOptions = {
   readonly session: number;
   readonly timeoutMs: number;
   readonly strict: boolean;
-  /** At a time; default etcd's. */
+  /** The maximum number of learners. Defaults to etcd's limit. */
   readonly learnersMax: number | undefined;
-  /** Knows whether all members understand that there is a learner. */
+  /** Knows whether all members support learners. */
   readonly gate: Pick<FeatureGate, 'whyNot' | 'serves' | 'refusalOf'>;
   readonly takeSequence: () => number;
   readonly schedule: () => void;
-  /** Hands a change to another member that leads; false when it is not reachable. */
+  /** Forwards a change to the leader. Returns false if the leader is not reachable. */
   readonly sendToLeader: (leader: NodeId, request: ChangeRequest) => boolean;
   readonly connected: (id: NodeId) => boolean;
-  /** For how long a member has been connected, in etcd's eyes. */
+  /** How long a peer has been connected, as etcd would see it. */
   readonly heldMs: (id: NodeId) => number | undefined;
 };
 
 const heldMax = 64;
 
-/** The entry by which a change begins: a new voter is announced first, and a learner votes by being added. */
+/**
+ * The kind of log entry that starts each change. A new voter is first announced with `update`, and
+ * a learner is promoted with `add`.
+ */
 const entryKinds: Readonly<Record<ChangeKind, MembershipChange['kind']>> = {
   add: 'update',
   addLearner: 'addLearner',
@@ -73,20 +77,20 @@ export class MemberChanges {
   readonly #options: MemberChangesOptions;
   readonly #asked = new Map<number, Asked>();
   #held: Held[] = [];
-  /** The learner that this member, as the leader, is letting vote. */
+  /** The learner whose promotion this member has proposed as leader. */
   #promoted: NodeId | undefined;
 
   constructor(options: MemberChangesOptions) {
     this.#options = options;
   }
 
-  /** Asks for a change on behalf of a client of this member; never rejects. */
+  /** Submits a change for a local client. The promise never rejects. */
   ask(change: WantedChange): Promise<MemberOutcome> {
     const { members, session, takeSequence, clock, schedule } = this.#options;
     const sequence = takeSequence();
     const request: ChangeRequest = { ...change, session, sequence };
-    // A removal is final, so this member may say so. All else is the leader's to judge: this member
-    // may be behind, and know a change of a moment ago not yet.
+    // Removal is permanent, so it can be checked locally. The leader validates the rest, because
+    // this member may not have applied a recent change yet.
     if (members.removed.has(change.id)) {
       return Promise.resolve({ ok: false, refusal: { kind: 'removed' } });
     }
@@ -99,7 +103,7 @@ export class MemberChanges {
     });
   }
 
-  /** The leader takes a change from another member's client. */
+  /** Queues a change for this member to propose as leader. */
   take(request: ChangeRequest, answer: (refusal: MemberRefusal) => void): void {
     if (this.#held.length >= heldMax) {
       answer({ kind: 'failed', failure: 'E_RAFT_TOO_MANY_REQUESTS' });
@@ -110,7 +114,10 @@ export class MemberChanges {
     this.#options.schedule();
   }
 
-  /** Sends what was asked for, and proposes what is held; called once a turn. */
+  /**
+   * Sends pending changes to the leader, and proposes the queued ones. Called once per iteration of
+   * the host loop.
+   */
   flush(): void {
     const { core, gate, sendToLeader } = this.#options;
     const { leader } = core;
@@ -122,7 +129,7 @@ export class MemberChanges {
         asked.sent = true;
         this.take(asked.request, refuse);
       } else if (isOfLearners(asked.request) && !gate.serves(leader, entryLevel.learners)) {
-        // It would end the connection for a request that it does not know.
+        // An older leader would close the connection on a request that it does not support.
         refuse(tooEarly(gate.refusalOf(leader, entryLevel.learners)));
       } else {
         asked.sent = sendToLeader(leader, asked.request);
@@ -136,7 +143,7 @@ export class MemberChanges {
     }
   }
 
-  /** Another leader appeared: what was asked for goes to it. */
+  /** Marks all pending changes to be sent again, after the leader changed. */
   resend(): void {
     for (const asked of this.#asked.values()) {
       asked.resent ||= asked.sent;
@@ -145,7 +152,7 @@ export class MemberChanges {
     this.#held = [];
   }
 
-  /** The leader refused a change of this member's client. */
+  /** Handles the leader's rejection of a local client's change. */
   refused(sequence: number, refusal: MemberRefusal): void {
     const asked = this.#asked.get(sequence);
     if (asked === undefined) return;
@@ -157,13 +164,13 @@ export class MemberChanges {
     asked.resolve({ ok: false, refusal });
   }
 
-  /** A change took effect on this member. */
+  /** Called when this member has applied a change. */
   applied(change: MembershipChange): void {
     if (change.kind === 'add' && change.node === this.#promoted) {
       this.#promoted = undefined;
       this.#options.metrics?.promotions.add();
     }
-    // What waits behind it can be judged now.
+    // The changes queued after this one can be validated now.
     if (this.#held.length > 0) this.#options.schedule();
     const { session, sequence } = decodeChangeContext(change.context);
     const asked = session === this.#options.session ? this.#asked.get(sequence) : undefined;
@@ -174,7 +181,7 @@ export class MemberChanges {
     this.#refuseAgain();
   }
 
-  /** A leader's snapshot took the place of entries, changes among them. */
+  /** Called when a snapshot from the leader has replaced log entries, which may include membership changes. */
   restored(): void {
     this.#refuseAgain();
   }
@@ -199,7 +206,7 @@ export class MemberChanges {
     asked?.resolve({ ok: false, refusal });
   }
 
-  /** Refusals that waited for this member to get as far as the leader. */
+  /** Delivers the rejections that were waiting for this member to catch up with the leader. */
   #refuseAgain(): void {
     for (const [sequence, { refusal }] of this.#asked) {
       if (refusal !== undefined) this.refused(sequence, refusal);
@@ -207,9 +214,10 @@ export class MemberChanges {
   }
 
   /**
-   * The leader refuses because of a change that this member has not applied. It waits: its client
-   * must not find here what it was told is gone, and that change may be an earlier copy of its own,
-   * which then succeeded.
+   * Whether the rejection is caused by a change that this member has not applied yet. Such a
+   * rejection must wait, for two reasons. The client must not find a member here after being told
+   * that it is gone. And that change may be an earlier copy of this request, which has then
+   * succeeded.
    */
   #isBehind({ request, resent }: Asked, refusal: MemberRefusal): boolean {
     const { members } = this.#options;
@@ -260,14 +268,17 @@ export class MemberChanges {
     );
   }
 
-  /** As etcd has it, each member goes by its own connections, and by the members that have started first. */
+  /**
+   * As in etcd, each member checks its own connections, and "not enough started members" takes
+   * precedence over "unhealthy cluster".
+   */
   #whyUnhealthy(change: WantedChange): MemberRefusal | undefined {
     const { self, heldMs, members, strict } = this.#options;
     const refusal = strict ? whyUnhealthy(change, members, self, heldMs) : undefined;
     return refusal && (whyUnsafe(change, members) ?? refusal);
   }
 
-  /** Members that were announced and are here now become voters, one at a time. */
+  /** Turns announced members into voters once they are connected, one at a time. */
   #countNewcomers(): void {
     const { core, members, connected, logger } = this.#options;
     for (const { id: node, peerUrls } of members.list()) {

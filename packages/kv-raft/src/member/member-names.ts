@@ -1,9 +1,10 @@
-// Members have ids, people know them by name: a log line that names one has both.
+// Adds member names to log lines, because people know members by name rather than by ID.
 import type { LogFields, LogLevel, Logger } from '@corral/kit';
 
 /**
- * Adds to each field that holds a member's id one with its name: `leader` gets `leaderName`. `nameOf`
- * gives '' or undefined for whoever has no name yet, and for what is no id.
+ * For each log field that holds a member ID, adds a field with the member's name: `leader` gets
+ * `leaderName`. `nameOf` returns '' or undefined for a member without a name, and for a value that
+ * is not an ID.
  */
 export function withMemberNames(
   logger: Logger,

@@ -1,6 +1,6 @@
-// The membership as the store holds it, under etcd's own keys: /0/members/ID/raftAttributes and
-// attributes, /0/removed_members/ID, /0/version. Each change is a store change of its own, so that
-// X-Etcd-Index counts as etcd's does. This class keeps a parsed copy for quick reading.
+// The cluster membership, stored under etcd's keys: /0/members/ID/raftAttributes and attributes,
+// /0/removed_members/ID, /0/version. Each change is a separate store write, so that X-Etcd-Index
+// advances as in etcd. `Members` caches a parsed copy for fast reads.
 import type { MembershipChange, NodeId } from '@corral/raft';
 import type { Command, NodeView, Store } from '@corral/store';
 import { clusterVersion } from '../config/version.js';
@@ -9,10 +9,10 @@ import type { Member } from './backend.js';
 import { entryLevel } from '../disk/entry-level.js';
 import { compareIds } from './ids.js';
 
-/** What a membership entry carries besides the id. */
+/** The payload of a membership entry, apart from the member ID. */
 export type ChangeContext = {
   readonly peerUrls: readonly string[];
-  /** Who waits for the change: a session and its sequence, or zeros at bootstrap. */
+  /** With `sequence`, identifies the request that waits for the change. Both are 0 at bootstrap. */
   readonly session: number;
   readonly sequence: number;
 };
@@ -31,12 +31,12 @@ export function decodeChangeContext(bytes: Uint8Array): ChangeContext {
   };
 }
 
-/** The store folder in which each member has one. */
+/** The store directory that has a subdirectory for each member. */
 export const membersPath = `${clusterPrefix}/members`;
 const removedPath = `${clusterPrefix}/removed_members`;
 export const versionPath = `${clusterPrefix}/version`;
 
-/** A new cluster's log begins in this term. Nobody is elected in it. */
+/** The term of a new cluster's bootstrap entries. No leader is elected in this term. */
 export const firstTerm = 1;
 
 /** The store path of a member's published name and client URLs. */
@@ -44,14 +44,17 @@ export function attributesPath(id: string): string {
   return `${membersPath}/${id}/attributes`;
 }
 
-/** What a member publishes of its version; one that says nothing is an etcd 2.3 without the v3 API. */
+/**
+ * The entry level and version that a member publishes. A member that publishes neither is an etcd
+ * 2.3 without the v3 API.
+ */
 export type Understands = { readonly level: number; readonly version: string };
 
 export const saysNothing: Understands = { level: entryLevel.v2, version: clusterVersion };
 
 type SetCommand = Command & { readonly kind: 'set' };
 
-/** The command by which a member publishes its name and client URLs. */
+/** Builds the command that publishes a member's name and client URLs. */
 export function publishCommand(member: {
   readonly id: string;
   readonly name: string;
@@ -59,13 +62,13 @@ export function publishCommand(member: {
   readonly understands: Understands;
 }): SetCommand {
   const { name, clientUrls, understands } = member;
-  // What releases without the v3 API publish says nothing of it.
+  // A v2-only member omits its capabilities, as releases without the v3 API do.
   const more = understands.level > entryLevel.v2 ? understands : {};
   const value = JSON.stringify({ name, clientURLs: clientUrls, ...more });
   return permanentSet(attributesPath(member.id), value);
 }
 
-/** The command by which a leader settles the cluster's version. */
+/** Builds the command with which a leader sets the cluster version. */
 export function clusterVersionCommand(version: string): SetCommand {
   return permanentSet(versionPath, version);
 }
@@ -82,7 +85,7 @@ export class Members {
     this.#store = store;
   }
 
-  /** Sorted by numeric id. */
+  /** Returns the members, sorted by numeric ID. */
   list(): readonly Member[] {
     this.#sorted ??= [...this.#members.values()].sort((a, b) => compareIds(a.id, b.id));
     return this.#sorted;
@@ -100,7 +103,7 @@ export class Members {
     return this.#version;
   }
 
-  /** What the member has published last; undefined until it has started. */
+  /** Returns the capabilities that the member last published, or undefined if it has never started. */
   understands(id: string): Understands | undefined {
     return this.#understands.get(id);
   }
@@ -119,7 +122,8 @@ export class Members {
     };
     switch (change.kind) {
       case 'add':
-        // One that was announced is there already, perhaps with newer addresses. A learner is promoted.
+        // An announced member already exists, possibly with newer URLs, so keep it. A learner is
+        // promoted.
         if (known === undefined) setAttributes(peerUrls, false);
         else if (known.isLearner === true) setAttributes(known.peerUrls, false);
         break;
@@ -148,14 +152,14 @@ export class Members {
     this.reload();
   }
 
-  /** Reads everything anew: after a restore, and after a write below the cluster prefix. */
+  /** Rebuilds the cache from the store. Call it after a restore, and after a write under the cluster prefix. */
   reload(): void {
     const members = new Map<string, Member>();
     this.#understands.clear();
     const removed = new Set(this.#children(removedPath).map((node) => lastName(node.key)));
     for (const node of this.#children(membersPath)) {
       const id = lastName(node.key);
-      // A removed member's last publication may come behind its removal in the log.
+      // The log may contain a member's last publish command after its removal.
       if (!removed.has(id)) members.set(id, this.#read(id));
     }
     this.#members = members;

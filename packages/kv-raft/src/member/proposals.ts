@@ -1,6 +1,6 @@
-// Requests of this member's clients that have no answer yet. A request stays here until its entry
-// was applied on this member or its time is over. Whether it is proposed again when its leader is lost is
-// the business of failover.ts: the session and sequence inside make a second copy harmless.
+// The pending proposals of this member's clients. A proposal stays here until its entry is applied
+// locally or it times out. failover.ts decides whether to propose it again when the leader is lost.
+// Its session and sequence number make a duplicate harmless.
 import type { Clock } from '@corral/kit';
 import type { ProposalOutcome, RequestFailure } from './backend.js';
 import type { MemberMetrics } from './member-metrics.js';
@@ -10,7 +10,7 @@ import type { Request } from '../disk/request-codec.js';
 export type Unanswered = {
   readonly data: Uint8Array;
   readonly startedAt: number;
-  /** When it was last handed to a leader; from then on its fate is unknown until it is applied. */
+  /** When the proposal was last sent to a leader. From then on, its outcome is unknown until it is applied. */
   readonly sentAt: number | undefined;
 };
 
@@ -19,22 +19,23 @@ type Pending = Unanswered & {
   readonly data: Buffer;
   readonly resolve: (outcome: ProposalOutcome) => void;
   sentAt: number | undefined;
-  /** Times that it was handed to a leader. */
+  /** How many times the proposal was sent to a leader. */
   attempts: number;
-  /** It may have been applied without that being told: a snapshot took the place of entries. */
+  /** A snapshot replaced log entries after the proposal was sent, so it may have been applied without notice. */
   covered: boolean;
 };
 
 export type ProposalLimits = {
   readonly timeoutMs: number;
-  /** A request without an answer for this long is handed to the leader again; Infinity: never. */
+  /** How long a proposal waits for a response before it is resent to the leader. Infinity disables resending. */
   readonly resendMs: number;
   /**
-   * Members that do not lead hand requests on, whatever becomes of this one. And a time that is over is over, though
-   * the answer comes before anybody has looked: this process was paused.
+   * As in etcd, other members may relay a proposal even after this member is removed. Also, a
+   * proposal past its deadline times out even if its result arrives before `expire` runs, which
+   * happens when the process was paused.
    */
   readonly asEtcd?: boolean;
-  /** Bytes of unanswered requests; above it new ones are refused. */
+  /** New proposals are rejected while the pending ones exceed this many bytes. */
   readonly pendingBytesMax: number;
 };
 
@@ -49,13 +50,16 @@ export class Proposals {
   readonly #options: ProposalsOptions;
   #session: number;
   readonly #pending = new Map<number, Pending>();
-  /** A request that has ended leaves it at once: without a leader it could grow without bound. */
+  /**
+   * Proposals waiting to be sent. Finished ones are removed immediately, or the queue could grow
+   * without bound while there is no leader.
+   */
   #queue = new Set<Pending>();
   #nextSequence = 1;
-  /** No request below it waits for its outcome. */
+  /** No proposal with a lower sequence number is pending. */
   #low = 1;
   #pendingBytes = 0;
-  /** This member is none any more. */
+  /** Whether this member has been removed from the cluster. */
   #removed = false;
 
   constructor(options: ProposalsOptions) {
@@ -63,14 +67,14 @@ export class Proposals {
     this.#session = options.session;
   }
 
-  /** Requests of this member have the session, or had it. */
+  /** Whether `session` is the current session of this process, or one of its earlier ones. */
   owns(session: number): boolean {
     return session >= this.#options.session && session <= this.#session;
   }
 
   /**
-   * Later requests say nothing of those so far: one whose time is over may still be applied, however many have
-   * had their answers since.
+   * Starts a new session, so that later proposals do not mark the earlier ones as finished. A
+   * proposal that timed out can then still be applied, however many others have completed since.
    */
   beginSession(): void {
     this.#session += 1;
@@ -80,7 +84,7 @@ export class Proposals {
     return this.#pending.size;
   }
 
-  /** Queues a request; the promise never rejects. */
+  /** Queues a request. The promise never rejects. */
   add(request: Request): Promise<ProposalOutcome> {
     if (this.#removed) return Promise.resolve({ ok: false, failure: 'E_RAFT_REMOVED' });
     if (this.#pendingBytes > this.#options.limits.pendingBytesMax) {
@@ -107,7 +111,7 @@ export class Proposals {
     });
   }
 
-  /** An identity for something that is not a store command (a membership change). */
+  /** Allocates a sequence number for a request that is not a store command (a membership change). */
   takeSequence(): number {
     const sequence = this.#nextSequence;
     this.#nextSequence += 1;
@@ -118,7 +122,7 @@ export class Proposals {
     return this.#queue.size > 0;
   }
 
-  /** Everything that waits to be handed to the leader; the caller does so at once. */
+  /** Removes and returns the queued proposals. The caller must send them to the leader immediately. */
   takeQueued(): readonly Buffer[] {
     const now = this.#options.clock.now();
     const data: Buffer[] = [];
@@ -131,55 +135,54 @@ export class Proposals {
     return data;
   }
 
-  /** The fate of what was sent is open (leader lost, or another one appeared): queue it again. */
+  /** Queues all pending proposals again. Used when a leader loss or change makes their outcome unknown. */
   requeueAll(): void {
     this.#queue = new Set(this.#pending.values());
   }
 
-  /** The leader for which requests waited is gone: they never go, and end with their time. */
+  /** Drops the proposals that were queued for a lost leader. They are never sent, and time out. */
   loseQueued(): void {
     this.takeQueued();
   }
 
-  /** The command of a request that is pending. */
+  /** Returns the encoded command of a pending proposal. */
   dataOf(sequence: number): Uint8Array | undefined {
     return this.#pending.get(sequence)?.data;
   }
 
-  /** A leader did not take this request: nothing of it was appended. */
+  /** Queues a proposal again after a leader declined to append it. */
   requeue(sequence: number): void {
     const pending = this.#pending.get(sequence);
     if (pending !== undefined) this.#queue.add(pending);
   }
 
   /**
-   * The leader has no room for it. A first attempt is refused for good; a copy of what was sent
-   * before is not, since the earlier one may yet be applied.
+   * Handles a proposal that the leader has no capacity for. Only a first attempt is rejected,
+   * because after a resend the earlier copy may still be applied.
    */
   overloaded(sequence: number): void {
     this.refuseFirst(sequence, 'E_RAFT_TOO_MANY_REQUESTS');
   }
 
-  /** The leader does not take it; the same holds for a copy of what was sent before. */
+  /** Rejects a proposal unless it has been resent, in which case the earlier copy may still be applied. */
   refuseFirst(sequence: number, failure: RequestFailure, message?: string): void {
     if (this.#pending.get(sequence)?.attempts === 1) {
       this.refuse(sequence, failure, message);
     }
   }
 
-  /** Refuses a request for good. */
   refuse(sequence: number, failure: RequestFailure, message?: string): void {
     this.#finish(sequence, { ok: false, failure, message });
   }
 
-  /** A request of this session was applied. */
+  /** Resolves a local proposal that has been applied. */
   settle(sequence: number, answer: unknown): void {
     const pending = this.#pending.get(sequence);
     if (this.#options.limits.asEtcd && pending !== undefined && this.#isOver(pending)) return;
     this.#finish(sequence, { ok: true, answer });
   }
 
-  /** Ends every request whose time is over, and queues again what may have got lost. */
+  /** Fails the proposals that have timed out, and requeues those that may have been lost. */
   expire(causeOf: (request: Unanswered) => RequestFailure): void {
     const now = this.#options.clock.now();
     for (const pending of this.#pending.values()) {
@@ -195,9 +198,9 @@ export class Proposals {
   }
 
   /**
-   * This member has applied its own removal. No leader appends requests of a member whose removal is
-   * in its log, and all that came before has been applied here: what is left will never happen, but
-   * for what a snapshot may have covered, or another member hands on.
+   * Called when this member has applied its own removal. No leader appends proposals from a member
+   * whose removal is in its log, and all earlier entries have been applied here. So the remaining
+   * proposals will never be applied, unless a snapshot included them or another member relays them.
    */
   removed(): void {
     this.#removed = true;
@@ -208,7 +211,10 @@ export class Proposals {
     }
   }
 
-  /** A leader's snapshot took the place of entries; what had been sent may be among those. */
+  /**
+   * Called when a snapshot from the leader has replaced log entries, which may include proposals
+   * that were already sent.
+   */
   restored(): void {
     for (const pending of this.#pending.values()) {
       if (pending.attempts > 0) pending.covered = true;
@@ -235,7 +241,10 @@ export class Proposals {
     pending.resolve(outcome);
   }
 
-  /** The first key of the map is no quick way: a map steps over all that it has deleted since it last grew. */
+  /**
+   * Reading the map's first key would be slow, because iteration skips every entry deleted since
+   * the map last grew.
+   */
   #findLow(): number {
     while (this.#low < this.#nextSequence - 1 && !this.#pending.has(this.#low)) this.#low += 1;
     return this.#low;

@@ -1,6 +1,6 @@
-// The way of commands into the log: to this member's own if it leads, else to the leader. It lets them gather
-// while a leader's log is being written: one message and one write for many cost every member much less than
-// one for each.
+// Gets commands into the log: appends them if this member is the leader, and otherwise forwards
+// them to the leader. Commands are batched while the leader's log is being written, because one
+// message and one write per batch cost every member much less than one per command.
 import type { NodeId, RaftNode } from '@corral/raft';
 import { RequestCodecError, isOfV3, readRequestId } from '../disk/request-codec.js';
 import type { Proposals } from './proposals.js';
@@ -13,37 +13,40 @@ export type ProposerOptions = {
   readonly proposals: Proposals;
   readonly gate: Pick<FeatureGate, 'whyNot' | 'serves' | 'refusalOf'>;
   readonly transport: Pick<Transport, 'connected' | 'sendHost'>;
-  /** Every member can apply the command. */
+  /** Whether every member can apply the command. */
   readonly accepts: (data: Uint8Array) => boolean;
-  /** Something is on its way to this member's disk. A turn follows when it has arrived. */
+  /** Whether a disk write is in flight. The host loop runs again when it completes. */
   readonly isSaving: () => boolean;
   /**
-   * Commands of other members go on to the member that leads. If not, they hear that this one does not, and ask again
-   * themselves.
+   * Whether a non-leader relays commands from peers to the leader. If false, it rejects them, and
+   * the peers retry.
    */
   readonly handsOn: boolean;
-  /** A request was not appended; `isLocal`: by this member, which leads. True: it waits to be asked again. */
+  /**
+   * Handles a proposal that was not appended. `isLocal` is true if this member rejected it as
+   * leader. Returns true if it was queued for a retry.
+   */
   readonly asksAgain: (sequence: number, wasHere: boolean) => boolean;
 };
 
 type Arrived = {
   readonly from: NodeId;
   readonly commands: readonly Uint8Array[];
-  /** They are of clients of a third member. */
+  /** Whether `from` relayed the commands for a third member. */
   readonly isHandedOn: boolean;
 };
 
-/** The most that gathers, about. */
+/** The approximate maximum size of a batch. */
 const gatheredBytesMax = 1024 * 1024;
-/** Commands in one frame, by bytes; one command always goes. */
+/** The maximum size of the commands in one frame. A single larger command is still sent. */
 const frameBytesMax = 1024 * 1024;
 
 export class Proposer {
   readonly #options: ProposerOptions;
-  /** Commands that other members sent. */
+  /** Commands received from peers. */
   #arrived: Arrived[] = [];
   #arrivedBytes = 0;
-  /** The newest entry that was made of a command since this member leads. */
+  /** The index of the last command that this member appended since it became leader. */
   #lastProposed = 0;
   #isHeld = false;
 
@@ -51,19 +54,23 @@ export class Proposer {
     this.#options = options;
   }
 
-  /** Another member hands over what its clients have asked for, or those of a third one. Throws on what is no command. */
+  /**
+   * Queues commands that a peer forwarded for its own clients, or relayed for a third member.
+   * Throws if one is not a valid command.
+   */
   take(from: NodeId, commands: readonly Uint8Array[], isHandedOn = false): void {
     const { core, accepts, handsOn } = this.#options;
     if (!commands.every(accepts)) throw new RequestCodecError('E_REQUEST_BYTES', 'not a command');
-    // They wait while nobody leads, and nobody knows for how long.
+    // Drop the commands. Without a leader, the queue could grow without bound.
     if (this.#arrivedBytes > pendingBytesMax) return;
     this.#arrived.push({ from, commands, isHandedOn });
-    // Two members that take each other for the leader must not do so all the time.
+    // Pause, or two members that each consider the other the leader would relay the commands back
+    // and forth nonstop.
     if (handsOn && from === core.leader) this.#isHeld = true;
     for (const { length } of commands) this.#arrivedBytes += length;
   }
 
-  /** Proposes what clients have asked for, here or at the leader, unless it may gather further. */
+  /** Appends the queued commands or forwards them to the leader, unless they should be batched further. */
   flush(mayGather = true): void {
     const { core, proposals } = this.#options;
     if (this.#isHeld) return;
@@ -75,7 +82,7 @@ export class Proposer {
     else this.#forward(core.leader);
   }
 
-  /** A leader, this member or another, did not append what clients of this member asked for. */
+  /** Handles local proposals that the leader (this member or another) did not append. */
   refused(requestIds: readonly number[], reason: string, wasHere = false): void {
     const { proposals, asksAgain } = this.#options;
     for (const id of requestIds) {
@@ -84,18 +91,18 @@ export class Proposer {
       } else if (reason === 'too-much-uncommitted') {
         proposals.overloaded(id);
       } else if (asksAgain(id, wasHere)) {
-        // It does not lead any more: ask again at the next tick, not before.
+        // That member is no longer the leader. Do not retry before the next tick.
         this.#isHeld = true;
       }
     }
   }
 
-  /** A tick has passed, or another leader appeared. */
+  /** Ends a pause. Called on every tick, and when a new leader is known. */
   goOn(): void {
     this.#isHeld = false;
   }
 
-  /** As with etcd, what comes to a member that does not lead waits for a leader, and goes there. */
+  /** As in etcd, a non-leader keeps the commands that it received until there is a leader, and then relays them. */
   #flushArrived(): void {
     const { core, handsOn, transport } = this.#options;
     const { leader } = core;
@@ -115,15 +122,16 @@ export class Proposer {
   }
 
   /**
-   * Commands wait while the disk writes earlier ones that are not committed. So a disk that hangs holds up nothing that
-   * the other members can commit without it, and however long that takes, the core gets to refuse what is too much.
+   * Commands wait only while earlier ones are being written and are still uncommitted. So a hung
+   * disk does not block what the other members can commit without it, and the core can still reject
+   * excess commands however long the write takes.
    */
   #gathers(): boolean {
     const { core, isSaving } = this.#options;
     return isSaving() && core.commit < this.#lastProposed && this.#arrivedBytes < gatheredBytesMax;
   }
 
-  /** Sends what this member's clients have asked for, if the leader can be reached now. */
+  /** Sends the commands of local clients to the leader, if it is reachable. */
   #forward(leader: NodeId): void {
     const { transport, gate, proposals } = this.#options;
     if (!transport.connected(leader)) return;
@@ -147,12 +155,13 @@ export class Proposer {
     if (commands.length > 0) transport.sendHost(leader, { kind: 'propose', commands });
   }
 
-  /** Gives commands to the core. Without `received` they are of this member's own clients. */
+  /** Proposes commands to the core. `received` is undefined if they come from local clients. */
   #append(commands: readonly Uint8Array[], arrived?: Arrived): void {
     const { core, gate, transport } = this.#options;
     const asker = arrived?.from;
     const refused = new Map<string, number[]>();
-    // What a member asks for behind its own removal it would never see applied, and could not answer.
+    // Reject commands that would follow their sender's removal. The sender would never see them
+    // applied, and could not respond to its clients.
     const isLeaving = asker !== undefined && core.isLeaving(asker);
     for (const data of commands) {
       let reason = isLeaving ? 'not-a-voter' : isOfV3(data) ? gate.whyNot() : undefined;

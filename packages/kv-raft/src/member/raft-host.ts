@@ -1,8 +1,8 @@
-// The loop around the core: inputs -> step -> ready -> send, save, apply -> saved. It owns the
-// order of these effects and nothing else; what a request means is decided elsewhere.
+// The loop that drives the Raft core: inputs -> step -> ready -> send, save, apply -> saved. It
+// only orders these effects, and does not interpret requests.
 //
-// Inputs only mark the host dirty; one turn per event-loop pass then handles everything that came
-// in, so that all proposals of a pass leave as one append and share one disk sync.
+// Inputs only schedule an iteration. One iteration per event-loop pass then handles all of them, so
+// the proposals of a pass are sent as one append and share one disk sync.
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import type {
@@ -22,22 +22,22 @@ import type { Snapshotter } from './snapshotter.js';
 import type { Storage } from '../disk/storage.js';
 import type { Transport } from '../peer/transport.js';
 
-/** What the host tells the rest of the server. Called from within a turn; must not throw. */
+/** The host's callbacks into the rest of the server. They are called during an iteration, and must not throw. */
 export interface HostListener {
-  /** A tick of the core has passed, after all input that was there. A turn follows. */
+  /** The core has ticked, after all pending input was handled. An iteration follows. */
   onTick(): void;
-  /** Inputs are about to be handled: propose and ask for what has gathered. */
+  /** An iteration is about to start. Submit the batched proposals and reads now. */
   beforeTurn(): void;
-  /** New entries of the log, before they are saved or sent. */
+  /** Reports new log entries, before they are saved or sent. */
   onNewEntries(entries: readonly Entry[]): void;
   onSoftState(soft: SoftState): void;
   onRead(id: number, index: number): void;
   onReadFailed(id: number): void;
-  /** The applied index moved on. */
+  /** The applied index advanced. */
   onApplied(): void;
   /** The state was replaced by a leader's snapshot. */
   onRestored(): void;
-  /** The process cannot go on; it must end and be restarted from disk. */
+  /** The process cannot continue. It must exit and restart from disk. */
   onFatal(error: unknown): void;
 }
 
@@ -47,7 +47,7 @@ export type HostedCore = Pick<
   'leader' | 'term' | 'role' | 'hasReady' | 'ready' | 'saved' | 'step' | 'tick' | 'wake'
 >;
 
-/** The part of the replicated state that it needs. */
+/** The part of the replicated state that the host needs. */
 export type HostedState = Pick<
   Applier,
   'appliedIndex' | 'isBusy' | 'apply' | 'continue' | 'restoreInParts'
@@ -64,14 +64,14 @@ export type RaftHostOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tickMs: number;
-  /** Runs a function after the inputs that are already there (setImmediate, or the simulator's). */
+  /** Runs a function after the pending input (`setImmediate`, or the simulator's equivalent). */
   readonly defer: (run: () => void) => void;
   readonly listener: HostListener;
 };
 
-/** Readys handled before the loop gets a chance to read its sockets again. */
+/** The maximum number of Readys to handle before yielding to socket I/O. */
 const readysPerTurnMax = 32;
-/** Bytes of entries that are applied before others get their turn: a few milliseconds. */
+/** How many bytes of entries to apply before yielding, which takes a few milliseconds. */
 const partBytesMax = 256 * 1024;
 
 export class RaftHost {
@@ -79,20 +79,20 @@ export class RaftHost {
   readonly #saves: SaveQueue;
   #scheduled = false;
   #closed = false;
-  /** The snapshot that is being restored; a newer one takes its place. */
+  /** The snapshot that is being restored. A newer one supersedes it. */
   #restoring: SnapshotMeta | undefined;
-  /** Committed entries: they wait while a snapshot is restored, or while a command takes long. */
+  /** Committed entries, which wait here while a snapshot is being restored or a long command is running. */
   readonly #toApply: (readonly Entry[])[] = [];
-  /** The place of the last membership change among them. */
+  /** The index of the last committed membership change. */
   #lastChange = 0;
-  /** It goes on with them by itself. */
+  /** Whether a deferred callback will continue applying entries. */
   #continues = false;
-  /** How much it applies at once. */
+  /** How many bytes of entries to apply before yielding. Unlimited during startup. */
   #partBytes = Infinity;
   #tick: Timer | undefined;
   #wake: Timer | undefined;
   #ticks = 0;
-  /** Members that have sent a part of a large message since the last tick. */
+  /** Peers that have sent a chunk of a large message since the last tick. */
   readonly #heard = new Set<NodeId>();
 
   constructor(options: RaftHostOptions) {
@@ -104,22 +104,21 @@ export class RaftHost {
     });
   }
 
-  /** The core knows of a membership change, or of a snapshot, that has yet to be applied here. */
+  /** Whether the core knows of a membership change or a snapshot that has not been applied yet. */
   get hasOldMembers(): boolean {
     return this.#restoring !== undefined || this.#lastChange > this.#options.applier.appliedIndex;
   }
 
-  /** A leader's snapshot takes the place of the state. */
+  /** Whether a snapshot from the leader is being restored. */
   get isRestoring(): boolean {
     return this.#restoring !== undefined;
   }
 
-  /** Something is on its way to the disk; a turn follows when it has arrived. */
+  /** Whether a disk write is in flight. An iteration follows when it completes. */
   get isSaving(): boolean {
     return this.#saves.isBusy;
   }
 
-  /** Nothing is handled any more. */
   get isClosed(): boolean {
     return this.#closed;
   }
@@ -129,12 +128,13 @@ export class RaftHost {
     this.#turn();
     this.#partBytes = partBytesMax;
     const { clock, tickMs, defer } = this.#options;
-    // A tick acts only after the input that is already in the sockets: after a stall (SIGSTOP, a
-    // long collection) a leader's heartbeat that waits there must win over an overdue time-out.
+    // Defer each tick until pending socket input is handled. After a stall (SIGSTOP, a long GC
+    // pause), a buffered heartbeat from the leader must take precedence over the overdue election
+    // timeout.
     this.#tick = clock.every(tickMs, () => defer(() => this.#onTick()));
   }
 
-  /** Something came in: have a turn at the end of this pass of the event loop. */
+  /** Schedules an iteration at the end of this event-loop pass. */
   schedule(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;
@@ -144,13 +144,16 @@ export class RaftHost {
     });
   }
 
-  /** A message from another member. */
+  /** Passes a message from a peer to the core. */
   step(message: Message): void {
     this.#guard(() => this.#options.core.step(message));
     if (this.#options.core.hasReady()) this.schedule();
   }
 
-  /** On a slow link a large message must not pass for silence: a part of it counts like a heartbeat, once a tick. */
+  /**
+   * Treats a chunk of a large message as a heartbeat, at most once per tick, so that a slow
+   * transfer is not mistaken for silence.
+   */
   partCame(from: NodeId): void {
     const { core, self } = this.#options;
     const { leader, term, role } = core;
@@ -161,7 +164,7 @@ export class RaftHost {
     else if (role === 'leader') this.step({ kind: 'heartbeatReply', ...head });
   }
 
-  /** Stops the loop. Saves that are on their way are waited for by closing the storage. */
+  /** Stops the loop. To wait for in-flight saves, close the storage. */
   close(): void {
     this.#closed = true;
     this.#tick?.cancel();
@@ -197,7 +200,10 @@ export class RaftHost {
     });
   }
 
-  /** The order of the contract in raft's ready.ts. Replies that need the disk first go with the save, to `#onSaved`. */
+  /**
+   * Handles a Ready in the order that raft's ready.ts requires. Replies that must wait for the disk
+   * are queued with the save, and sent by `#onSaved`.
+   */
   #handle(ready: Ready): void {
     const { listener } = this.#options;
     listener.onNewEntries(ready.entries);
@@ -209,7 +215,7 @@ export class RaftHost {
     if (change !== undefined) this.#lastChange = change.index;
     if (ready.committed.length > 0) this.#toApply.push(ready.committed);
     if (!this.#continues) this.#apply();
-    // Whoever asked waits until the index is applied, on this member or another.
+    // The requester, on this member or another, waits until the read index is applied.
     for (const read of ready.reads) listener.onRead(read.id, read.index);
     for (const read of ready.failedReads) listener.onReadFailed(read.id);
     if (ready.wake !== undefined) this.#setWake(ready.wake.afterMs, ready.wake.token);
@@ -226,11 +232,11 @@ export class RaftHost {
     while (this.#restoring === undefined) {
       const [committed] = this.#toApply;
       if (committed === undefined) return;
-      // What a restored snapshot covers has been waiting for it in vain.
+      // Skip the entries that a restored snapshot already covers.
       const known = applier.appliedIndex;
       for (const entry of committed.filter(({ index }) => index > known)) {
         applier.apply(entry);
-        // While it starts, nobody waits for a turn.
+        // During startup there is no other work to yield to.
         while (left === Infinity && applier.isBusy) applier.continue();
         left -= entryBytes + entry.data.length;
         if (left > 0 && !applier.isBusy) continue;
@@ -242,7 +248,10 @@ export class RaftHost {
     }
   }
 
-  /** Messages and ticks get their turn between the parts of a long command, and of a long log. */
+  /**
+   * Yields between the steps of a long command or a long backlog of entries, so that messages and
+   * ticks are handled.
+   */
   #continueLater(): void {
     const { applier, defer, listener } = this.#options;
     this.#continues = true;
@@ -263,7 +272,7 @@ export class RaftHost {
 
   #onSaved(number: number, messages: readonly Message[]): void {
     this.#guard(() => {
-      // What has gathered meanwhile is the next write.
+      // Start writing the batch that accumulated during this save.
       this.#saves.flush();
       this.#options.core.saved(number);
       this.#send(messages);
@@ -289,7 +298,7 @@ export class RaftHost {
     const chunks: Uint8Array[] = [];
     for await (const chunk of storage.readSnapshot(meta)) chunks.push(chunk);
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
-    // A newer snapshot may come meanwhile: what waits belongs behind that one.
+    // A newer snapshot may arrive in the meantime. The waiting entries then follow that one.
     const isInVain = (): boolean => this.#closed || this.#restoring !== meta;
     if (isInVain()) return;
     const parts = applier.restoreInParts(meta, chunks);
@@ -306,7 +315,7 @@ export class RaftHost {
     this.schedule();
   }
 
-  /** Once this host is closed, nothing that was on its way is handled. */
+  /** Runs `run` unless the host is closed, and treats any exception as fatal. */
   #guard(run: () => void): void {
     if (this.#closed) return;
     try {

@@ -1,5 +1,5 @@
-// Statistics of the Raft traffic for /v2/stats: append messages sent and received with their rates
-// over the last 200 (as etcd's statsQueue), and how long each follower takes to answer an append.
+// Raft traffic statistics for /v2/stats: the append messages sent and received, their rates over
+// the last 200 messages (like etcd's statsQueue), and each follower's append latency.
 import type { Clock } from '@corral/kit';
 import type { Message } from '@corral/raft';
 import type { Transport } from '../peer/transport.js';
@@ -7,12 +7,12 @@ import type { FollowerStats } from './backend.js';
 import type { MemberMetrics } from './member-metrics.js';
 
 const windowSize = 200;
-/** Older samples say nothing about the present rate. */
+/** Older samples do not count toward the current rate. */
 const windowMs = 10_000;
-/** etcd prints 2^63 - 1 nanoseconds for a follower that has not answered yet. */
+/** etcd reports a minimum of 2^63 - 1 nanoseconds for a follower that has not replied yet. */
 const noMinimumYet = 9_223_372_036_854_776_000;
 
-/** For how long a leader leaves its followers alone, and who counts when it is too long. */
+/** The leader's heartbeat interval, and the metric that counts late heartbeats. */
 type Heartbeats = {
   readonly heartbeatMs: number;
   readonly metrics: Pick<MemberMetrics, 'heartbeatsLate'> | undefined;
@@ -21,7 +21,7 @@ type Heartbeats = {
 export class RaftStats {
   readonly #clock: Clock;
   readonly #heartbeats: Heartbeats | undefined;
-  /** By follower. */
+  /** The time of the last heartbeat sent to each follower. */
   readonly #lastHeartbeats = new Map<string, number>();
   readonly sent: RateWindow;
   readonly received: RateWindow;
@@ -34,7 +34,10 @@ export class RaftStats {
     this.received = new RateWindow(clock);
   }
 
-  /** Sends by `transport`, and counts. It was released; a member itself calls `onSend`. */
+  /**
+   * Wraps `transport` to count the messages sent. Kept because it is a released API. The member
+   * itself calls `onSend`.
+   */
   through(transport: Pick<Transport, 'send'>): Pick<Transport, 'send'> {
     return {
       send: (messages) => {
@@ -66,7 +69,7 @@ export class RaftStats {
   onReceive(message: Message): void {
     if (message.kind === 'append') this.received.add(appendBytes(message));
     if (message.kind !== 'appendReply') return;
-    // Nothing is kept of those to whom nothing was sent: anybody can connect under any id.
+    // Track only peers that this member has sent to, because anyone can connect with any ID.
     const follower = this.#followers.get(message.from);
     if (message.accepted) follower?.answered(message.index, this.#clock.now());
     else follower?.failed();
@@ -76,7 +79,7 @@ export class RaftStats {
     this.#followers.get(id)?.failed();
   }
 
-  /** Forgets followers that are no members any more; called when this member starts to lead. */
+  /** Clears the statistics of all followers, including former members. Called when this member becomes leader. */
   reset(): void {
     this.#followers.clear();
     this.#lastHeartbeats.clear();
@@ -96,10 +99,10 @@ export class RaftStats {
   }
 }
 
-/** Messages and bytes per second over a sliding window, and the count of all. */
+/** Message and byte rates over a sliding window, and the total message count. */
 export class RateWindow {
   readonly #clock: Clock;
-  /** In no order. */
+  /** A ring buffer of the most recent messages. */
   readonly #last: { readonly at: number; readonly bytes: number }[] = [];
   #count = 0;
 
@@ -116,7 +119,7 @@ export class RateWindow {
     this.#count += 1;
   }
 
-  /** Per second; zeros when there was no traffic lately. */
+  /** Returns the rates per second, which are 0 without recent traffic. */
   rates(): { readonly messages: number; readonly bytes: number } {
     const now = this.#clock.now();
     const recent = this.#last.filter(({ at }) => now - at <= windowMs);

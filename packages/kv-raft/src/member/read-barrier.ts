@@ -1,12 +1,12 @@
-// Linearizable reads (ReadIndex, Raft dissertation 6.4). Reads that arrive while a round is on its
-// way share the next one. A read is "waiting" (no round asked yet), "asked" (its round is out) or
-// "confirmed" (the round's index is known, and this member may have to apply up to it).
+// Linearizable reads with ReadIndex (Raft thesis 6.4). Reads that arrive while a round is in flight
+// share the next round. A read is waiting (it has no round yet), in flight (its round has been
+// requested) or confirmed (the round's index is known, but may not be applied yet).
 //
-// A follower asks the leader; the leader asks its core. An answer stays valid whenever it comes:
-// the index was confirmed after the round began.
+// A follower sends its requests to the leader, which passes them to its core. A response is valid
+// however late it arrives, because the index was confirmed after the round started.
 //
-// In the way of etcd, only quorum reads of the v2 API come here, which are entries of the log there: what was
-// on its way to a leader that is lost waits in vain. Those of the v3 API have etcd-reads.ts.
+// In the `etcd` failover mode, only v2 quorum reads use this class, and v3 reads use etcd-reads.ts.
+// etcd puts v2 quorum reads in the log, so a read that was sent to a lost leader times out.
 import type { Clock } from '@corral/kit';
 import type { RequestFailure } from './backend.js';
 import type { MemberMetrics } from './member-metrics.js';
@@ -15,19 +15,22 @@ export type ReadOutcome =
   | { readonly ok: true }
   | { readonly ok: false; readonly failure: RequestFailure };
 
-/** Reads that share rounds. */
+/** A queue of linearizable reads, which share ReadIndex rounds. */
 export interface Reads {
-  /** Resolves when this member holds everything that was acknowledged before the call. */
+  /** Resolves when this member has applied everything that was acknowledged before the call. */
   wait(): Promise<ReadOutcome>;
-  /** Asks for a round for everything that waits, unless enough rounds are out. */
+  /** Requests a round for all waiting reads, unless too many rounds are in flight. */
   flush(): void;
-  /** A round is confirmed; its reads may be answered once `index` is applied here. Others' rounds are ignored. */
+  /** Confirms a round, whose reads resolve once `index` is applied locally. Ignores the rounds of other queues. */
   confirm(round: number, index: number): void;
-  /** A round came to nothing. */
+  /** Reports that a round failed. */
   fail(round: number): void;
-  /** The applied index moved on. */
+  /** Called when the applied index has advanced. */
   applied(): void;
-  /** Asks overdue rounds again and ends reads whose time is over; `classifyTimeout` tells why by when one began. */
+  /**
+   * Retries overdue rounds, and fails the reads that have timed out. `classifyTimeout` chooses the
+   * failure from a read's start time.
+   */
   expire(causeOf: (startedAt: number) => RequestFailure): void;
   failAll(failure: RequestFailure): void;
 }
@@ -39,14 +42,14 @@ type Confirmed = { readonly index: number; reads: readonly Read[] };
 export type ReadBarrierOptions = {
   readonly clock: Clock;
   readonly timeoutMs: number;
-  /** A round without an answer for this long is asked again; undefined: none is ever. */
+  /** How long a round waits for a response before it is retried. Undefined disables retries. */
   readonly retryMs: number | undefined;
   /**
-   * A number that no other round has, nor one of another life of this member: an answer to a former life's
-   * question must confirm nothing in this one.
+   * Returns a round number that is unique even across restarts, so that a response to a previous
+   * process cannot confirm a round of this one.
    */
   readonly nextRound: () => number;
-  /** Asks for a round; false when there is nobody to ask now. */
+  /** Sends the ReadIndex request for a round. Returns false if no leader can take it. */
   readonly ask: (round: number) => boolean;
   readonly appliedIndex: () => number;
   readonly metrics?: Pick<MemberMetrics, 'readsSlow'> | undefined;
@@ -59,7 +62,7 @@ export class ReadBarrier implements Reads {
   #waiting: Read[] = [];
   readonly #asked = new Map<number, Round>();
   #confirmed: Confirmed[] = [];
-  /** They have no answer to wait for, only the end of their time. */
+  /** Reads that will never get a response, and wait only for their timeout. */
   #lost: Read[] = [];
 
   constructor(options: ReadBarrierOptions) {
@@ -89,7 +92,7 @@ export class ReadBarrier implements Reads {
     this.flush();
   }
 
-  /** Its reads wait for the next one, if there may be one. */
+  /** The round's reads wait for the next round, or for their timeout if retries are disabled. */
   fail(round: number): void {
     const asked = this.#asked.get(round);
     if (asked === undefined) return;
@@ -98,12 +101,12 @@ export class ReadBarrier implements Reads {
     else this.#waiting = [...asked.reads, ...this.#waiting];
   }
 
-  /** The leader is gone or another one appeared: every open round has to be asked anew. */
+  /** Fails every in-flight round. Called when the leader is lost or changes. */
   failAllRounds(): void {
     for (const round of [...this.#asked.keys()]) this.fail(round);
   }
 
-  /** The leader is gone, and all that was meant for it. */
+  /** Gives up on all unconfirmed reads, which were meant for a leader that is now lost. */
   loseAll(): void {
     this.failAllRounds();
     this.#lost.push(...this.#waiting.splice(0));
@@ -136,7 +139,7 @@ export class ReadBarrier implements Reads {
     }
     this.#waiting = left(this.#waiting);
     this.#lost = left(this.#lost);
-    // A confirmed read waits for this member to catch up, but not for ever.
+    // A confirmed read can also time out while it waits for this member to catch up.
     for (const confirmed of this.#confirmed) {
       confirmed.reads = left(confirmed.reads, () => 'E_RAFT_TIMEOUT');
     }

@@ -1,6 +1,6 @@
-// Group commit without a timer: while a batch is being synced, everything that arrives becomes the
-// next one. A Ready that needs no sync rides with whatever is outstanding; a commit index alone waits
-// for the next batch that has to be written anyway.
+// Group commit without a timer: everything that arrives while a batch is being synced forms the
+// next batch. A Ready that needs no sync completes with the outstanding batch. A change to the
+// commit index alone is saved with the next batch that must be written anyway.
 import type { Entry, HardState, Message, Ready } from '@corral/raft';
 import type { SaveBatch, Storage } from '../disk/storage.js';
 
@@ -13,7 +13,7 @@ type Batch = {
 
 export type SaveQueueOptions = {
   readonly storage: Pick<Storage, 'save'>;
-  /** Everything up to Ready `number` is durable; `messages` may leave now. */
+  /** Called when everything up to Ready `number` is durable. `messages` may now be sent. */
   readonly onSaved: (number: number, messages: readonly Message[]) => void;
   readonly onFailure: (error: unknown) => void;
 };
@@ -21,7 +21,10 @@ export type SaveQueueOptions = {
 export class SaveQueue {
   readonly #options: SaveQueueOptions;
   #next: Batch | undefined;
-  /** One at a time: a second one would leave with little in it, and what comes behind it would wait for both. */
+  /**
+   * Only one batch is in flight. A second one would be nearly empty, and later entries would have
+   * to wait for both.
+   */
   #inFlight: Batch | undefined;
   #hardState: HardState | undefined;
   #hardStateUnsaved = false;
@@ -34,7 +37,7 @@ export class SaveQueue {
     return this.#inFlight !== undefined;
   }
 
-  /** Takes what `ready` wants saved. */
+  /** Queues the data that `ready` needs saved. */
   add(ready: Ready): void {
     if (ready.hardState !== undefined) {
       this.#hardState = ready.hardState;
@@ -55,14 +58,15 @@ export class SaveQueue {
     else attach(outstanding, ready);
   }
 
-  /** Starts the next batch unless the one before it is still on its way. */
+  /** Starts saving the next batch, unless one is still in flight. */
   flush(): void {
     const batch = this.#next;
     if (batch === undefined || this.#inFlight !== undefined) return;
     this.#next = undefined;
     this.#inFlight = batch;
     this.#hardStateUnsaved = false;
-    // The newest commit index rides along: everything that it speaks of is in this batch or before it.
+    // It is safe to include the latest commit index, because every entry up to it is in this batch
+    // or an earlier one.
     const { runs, installed } = batch;
     const hardState = this.#hardState;
     const { storage, onSaved, onFailure } = this.#options;
@@ -72,7 +76,7 @@ export class SaveQueue {
     }, onFailure);
   }
 
-  /** Writes a commit index that nothing else has carried along; called now and then. */
+  /** Saves a commit index that no batch has included. Called periodically. */
   flushIdle(): void {
     if (!this.#hardStateUnsaved || this.#next !== undefined || this.isBusy) return;
     this.#hardStateUnsaved = false;

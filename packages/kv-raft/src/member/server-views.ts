@@ -1,5 +1,5 @@
-// What a member tells about itself, as the HTTP handlers want it: raft's status, counters and the
-// figures of /v2/stats/self. Pure functions over facts.
+// Pure functions that format a member's state for the HTTP handlers: the Raft status, counters, and
+// /v2/stats/self.
 import type { Status } from '@corral/raft';
 import type { SelfStats } from './backend.js';
 import type { RaftStats } from './raft-stats.js';
@@ -7,7 +7,7 @@ import type { Storage } from '../disk/storage.js';
 
 const capital = (word: string): string => word.slice(0, 1).toUpperCase() + word.slice(1);
 
-/** The `raft.status` of `/debug/vars`, in etcd's names. */
+/** The `raft.status` variable of `/debug/vars`, with etcd's field names. */
 export function raftStatusView(status: Status): Readonly<Record<string, unknown>> {
   const progress = Object.fromEntries(
     [...status.progress].map(([id, { match, next, state }]) => [
@@ -22,13 +22,13 @@ export function raftStatusView(status: Status): Readonly<Record<string, unknown>
     commit: status.commit,
     lead: status.leader ?? '0',
     raftState: `State${capital(status.role)}`,
-    // Left out of others, as etcd 2.3 has it.
+    // Only learners have this field, so the output of other members matches etcd 2.3.
     ...(status.learners.includes(status.id) ? { learner: true } : {}),
     progress,
   };
 }
 
-/** Gauges and counters under etcd's metric names; our own start with `corral_`. */
+/** Gauges and counters under etcd's metric names. Corral's own metrics start with `corral_`. */
 export function countersView(facts: {
   readonly status: Status;
   readonly leaderChanges: number;
@@ -52,7 +52,7 @@ export function countersView(facts: {
   ]);
 }
 
-/** `/v2/stats/self`. Times are wall times in ms; rates are per second. */
+/** The data of `/v2/stats/self`. Times are wall-clock milliseconds, and rates are per second. */
 export function selfStatsView(
   who: Pick<SelfStats, 'name' | 'id' | 'startTime' | 'leaderSince'>,
   stats: RaftStats,

@@ -1,20 +1,24 @@
-// Recognises commands that were proposed more than once. A member re-proposes what it cannot know
-// the fate of (its leader died, another one appeared); the log may then hold two copies, and only
-// the first is applied. (Raft dissertation 6.3, linearizable semantics through client sessions.)
+// Detects commands that were proposed more than once. A member proposes a command again when its
+// outcome is unknown, because the leader died or changed. The log may then contain two copies, and
+// only the first is applied. (Raft thesis 6.3, linearizable semantics through client sessions)
 //
-// Part of the replicated state: it depends on log content only and travels in snapshots.
+// Sessions are part of the replicated state: they depend only on the log, and are included in
+// snapshots.
 import type { RequestId } from '../disk/request-codec.js';
 import type { SessionsData } from '../disk/state-snapshot.js';
 
 type Session = { low: number; readonly applied: Set<number>; lastIndex: number };
 
-/** Sessions kept; beyond it the one that was silent longest goes (by log index: deterministic). */
+/**
+ * Above this number of sessions, the least recently used one is evicted. Age is measured by log
+ * index, which is deterministic.
+ */
 export const sessionsMax = 256;
 
 export class Sessions {
   #sessions = new Map<number, Session>();
 
-  /** True the first time a request is seen; `index` is its entry's place in the log. */
+  /** Returns true the first time a request is seen. `index` is the log index of its entry. */
   admit(id: RequestId, index: number): boolean {
     let session = this.#sessions.get(id.session);
     if (session === undefined) {
@@ -30,7 +34,7 @@ export class Sessions {
     return true;
   }
 
-  /** The state as plain data, in an order that depends on the content only. */
+  /** Returns the state as plain data, in a deterministic order. */
   toData(): SessionsData {
     return [...this.#sessions]
       .sort(([a], [b]) => a - b)
@@ -57,7 +61,10 @@ export class Sessions {
   }
 }
 
-/** In as few steps as it takes: another member may name any mark. */
+/**
+ * Forgets the sequence numbers below `low`. Iterates over the range or the set, whichever is
+ * smaller, because a peer can send an arbitrarily large `low`.
+ */
 function forget(session: Session, low: number): void {
   if (low <= session.low) return;
   if (low - session.low < session.applied.size) {

@@ -1,6 +1,6 @@
-// Takes snapshots of the replicated state in slices, without stalling the loop: the state is
-// frozen by copy-on-write, written chunk by chunk, and only when it is durable does the log lose
-// entries.
+// Takes snapshots of the replicated state without stalling the event loop. The state is frozen with
+// copy-on-write and written chunk by chunk. The log is compacted only after the snapshot is
+// durable.
 import type { Clock, Logger } from '@corral/kit';
 import type { RaftNode } from '@corral/raft';
 import type { Applier } from './applier.js';
@@ -19,29 +19,32 @@ export type SnapshotterOptions = {
   readonly clock: Pick<Clock, 'now'>;
   readonly logger: Logger;
   readonly metrics?: Pick<MemberMetrics, 'snapshotMaking'> | undefined;
-  /** Entries applied since the last snapshot that call for a new one. */
+  /** The number of applied entries that triggers a snapshot. */
   readonly snapshotCount: number;
-  /** Entries that stay in the log behind a snapshot, at the most. */
+  /** The maximum number of entries that the log retains after a snapshot. */
   readonly keptEntries: number;
-  /** Loses the entries that a durable snapshot stands for. */
+  /** Used to compact the log once a snapshot is durable. */
   readonly core: Pick<RaftNode, 'compact' | 'tailStart'>;
   readonly onFailure: (error: unknown) => void;
 };
 
-/** Bytes per slice: about a millisecond of work. */
+/** Serializing a chunk of this size takes about a millisecond. */
 const sliceBytes = 128 * 1024;
 
 /**
- * Whether so much was applied since the last snapshot, which had `lastBytes`, that a new one is worth it. A
- * large state is not written again for every small part of it, or a store would get slower as it grows.
+ * Whether enough has been applied since the last snapshot, of size `lastBytes`, to justify a new
+ * one. A large state is not rewritten after every small change, or the store would slow down as it
+ * grows.
  */
 export function isDue(
   { entries, bytes, lastBytes }: { entries: number; bytes: number; lastBytes: number },
   snapshotCount: number,
 ): boolean {
-  // The log is in memory, and read at each start: large values may take half as much as the state.
+  // The log is kept in memory and read at every start, so large values may fill it up to half the
+  // size of the state.
   if (bytes > Math.max(snapshotBytes, lastBytes / 2)) return true;
-  // Many short entries may take as much, since a snapshot of many keys costs more than one of as many bytes.
+  // Many small entries may fill it up to the full size, because a snapshot of many keys costs more
+  // than one with the same bytes in few keys.
   if (bytes + entries * entryBytes > Math.max(snapshotBytes, lastBytes)) return true;
   return entries > snapshotCount && (lastBytes <= smallSnapshotBytes || bytes > lastBytes / 2);
 }
@@ -49,9 +52,11 @@ export function isDue(
 export class Snapshotter {
   readonly #options: SnapshotterOptions;
   #lastIndex: number;
-  /** Where an attempt found no space; the next one waits for as many entries again. */
+  /**
+   * The applied index at which a snapshot last ran out of disk space. The next attempt counts
+   * entries from here.
+   */
   #failedIndex = 0;
-  /** Bytes applied when the last attempt began, and how large the last snapshot was. */
   #bytesBefore = 0;
   #lastBytes: number;
   #running: Promise<void> | undefined;
@@ -66,13 +71,13 @@ export class Snapshotter {
     this.#lastBytes = last.bytes;
   }
 
-  /** A snapshot arrived from the leader. */
+  /** Called when a snapshot from the leader has been installed. */
   installed(index: number, bytes: number): void {
     this.#lastIndex = index;
     this.#lastBytes = bytes;
   }
 
-  /** Starts a snapshot when enough was applied since the last one. */
+  /** Starts a snapshot if enough has been applied since the last one. */
   maybeStart(): void {
     const { applier, snapshotCount } = this.#options;
     if (this.#running !== undefined || this.#closed || applier.isBusy) return;
@@ -134,7 +139,7 @@ export class Snapshotter {
     logger.info('saved snapshot', { index: meta.index, term: meta.term });
   }
 
-  /** Without space the log just grows on; any other error of the disk is final. */
+  /** If the disk is full, the log just keeps growing. Any other disk error is fatal. */
   #onError(error: unknown): void {
     const { applier, logger, onFailure } = this.#options;
     if (!(error instanceof NoSpaceError)) {

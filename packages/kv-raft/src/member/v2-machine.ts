@@ -1,4 +1,4 @@
-// The machine of the v2 API: the tree of keys, and what members and users keep in it.
+// The v2 state machine: the key tree, which also stores the members and users.
 import type { Entry, MembershipChange } from '@corral/raft';
 import { Store } from '@corral/store';
 import type { CommandResult, SnapshotInProgress } from '@corral/store';
@@ -11,13 +11,13 @@ import { Members } from './members.js';
 import { historyMax as usualHistoryMax } from '../config/limits.js';
 import { decodeRequest, isRequest } from '../disk/request-codec.js';
 
-/** Removed in a few milliseconds. */
+/** Removing this many nodes takes a few milliseconds. */
 const expiredPerPart = 1_000;
 
 export type V2MachineOptions = {
-  /** Past events that a watch can begin from; default etcd's 1,000. */
+  /** How many past events are kept for watches to start from. Defaults to 1,000, as in etcd. */
   readonly historyMax?: number;
-  /** Runs a function behind the input that is there; default setImmediate. */
+  /** Runs a function after the pending input. Defaults to `setImmediate`. */
   readonly defer?: (run: () => void) => void;
 };
 
@@ -30,7 +30,10 @@ export class V2Machine implements Machine {
   readonly #defer: (run: () => void) => void;
   #isTidying = false;
 
-  /** `onClusterData`: something below etcd's own prefix changed (names, client URLs, version). */
+  /**
+   * `onClusterData` is called when a key under etcd's internal prefix changes (member names, client
+   * URLs, cluster version).
+   */
   constructor(
     onClusterData: () => void,
     { defer = setImmediate, historyMax = usualHistoryMax }: V2MachineOptions = {},
@@ -75,7 +78,7 @@ export class V2Machine implements Machine {
     this.#reload();
   }
 
-  /** The same with pauses; the function that comes at the end changes what can be seen. */
+  /** Like `restore`, but yields between steps. Returns a function that makes the restored state visible. */
   *beginRestore(chunks: Iterable<Uint8Array>): Generator<undefined, () => void> {
     const replaceStore = yield* this.store.restoreInParts(chunks);
     return () => {
@@ -89,7 +92,10 @@ export class V2Machine implements Machine {
     this.auth.reload();
   }
 
-  /** Each node that expires takes an index of its own: between two parts the store is as it was at one of them. */
+  /**
+   * Each expired node gets its own store index, so between two steps the store is in a valid state
+   * for one of those indexes.
+   */
   #expire(now: number): LongCommand | undefined {
     const { store } = this;
     const isOver = (): boolean => store.expire(now, expiredPerPart).length < expiredPerPart;
@@ -102,7 +108,7 @@ export class V2Machine implements Machine {
     return new LongCommand(parts());
   }
 
-  /** What a large removal has left to do, a piece each time the event loop comes round. */
+  /** Finishes the cleanup after a large deletion, one step per event-loop iteration. */
   readonly #tidy = (): void => {
     this.#isTidying = !this.store.tidy();
     if (this.#isTidying) this.#defer(this.#tidy);

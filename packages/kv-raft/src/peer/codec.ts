@@ -1,6 +1,6 @@
-// The bytes of what members say to each other. Raft messages and the host's own requests are
-// binary; sender and addressee are those of the connection. The handshake is JSON: it is rare, and
-// a foreign version must be able to say what it is.
+// The wire format of peer messages. Raft and host messages are binary, and their sender and
+// recipient are implied by the connection. The handshake is JSON, because it is rare and must work
+// between different versions.
 import type { Entry, Message, NodeId, SnapshotMeta } from '@corral/raft';
 import {
   decodeEntries,
@@ -13,7 +13,7 @@ import type { HostMessage } from './transport.js';
 import { entryLevel } from '../disk/entry-level.js';
 import { FrameError } from './frame.js';
 
-/** Frame types. Numbers are part of the wire format. */
+/** The numbers are part of the wire format. */
 export const frameType = {
   hello: 1,
   helloAnswer: 2,
@@ -37,34 +37,37 @@ export const frameType = {
   snapshotStored: 32,
 } as const;
 
-/** A frame ready to be written: the parts are sent one after another, none of them is copied. */
+/** An encoded frame. Its `parts` are written in sequence, without being copied. */
 export type Encoded = { readonly type: number; readonly parts: readonly Uint8Array[] };
 
-/** What opens a connection. */
+/** The first frame of a connection, sent by the dialer. */
 export type Hello = {
   readonly protocol: 1;
   readonly clusterId: string;
   readonly from: NodeId;
   readonly to: NodeId;
-  /** What log entries the member understands; missing from versions that know those of v2 alone. */
+  /** The entry level that the sender supports. Omitted by v2-only members. */
   readonly level?: number;
-  /** The member that is greeted has taken part before. */
+  /** The sender knows that the recipient has started before. */
   readonly hasStarted?: boolean;
-  /** Tells this dial from others of the same member. */
+  /** Identifies this dial among the sender's dials. */
   readonly dial?: number;
-  /** Set on a connection that carries one snapshot. */
+  /** Set if the connection is for transferring one snapshot. */
   readonly snapshot?: { readonly term: number; readonly meta: SnapshotMeta };
 };
 
 export type HelloAnswer =
-  /** With the clock of who answers, epoch ms. */
+  /** `wallTime` is the responder's clock, in epoch milliseconds. */
   | {
       readonly ok: true;
       readonly wallTime?: number;
       readonly level?: number;
-      /** The member that dialled has taken part before. */
+      /** The responder knows that the dialer has started before. */
       readonly hasStarted?: boolean;
-      /** A dial of who answers that it gave up for this connection: its hello may come yet. */
+      /**
+       * The ID of a dial that the responder abandoned in favor of this connection. That dial's
+       * hello may still arrive.
+       */
       readonly gaveUp?: number;
     }
   | { readonly ok: false; readonly reason: HelloRefusal; readonly message: string };
@@ -74,19 +77,19 @@ export type HelloRefusal =
   | 'cluster-mismatch'
   | 'wrong-addressee'
   | 'removed'
-  /** The certificate is not that of the member that is named. */
+  /** The certificate does not belong to the member named in the hello. */
   | 'certificate'
-  /** Too many that this member does not know are connected already. */
+  /** Too many unknown peers are already connected. */
   | 'crowded'
-  /** Both sides dialled at once, and the other connection is kept. */
+  /** Both sides dialed at the same time, and the other connection is kept. */
   | 'simultaneous';
 
-/** How a member says what it understands: with v2 alone as releases do, which is not at all. */
+/** Builds the `level` field of a handshake. A v2-only member omits it, as older releases do. */
 export function toldLevel(level: number): { readonly level?: number } {
   return level > entryLevel.v2 ? { level } : {};
 }
 
-/** What a hello, or the answer to one, says of the member's version. */
+/** Reads the entry level from a hello or its response. */
 export function levelIn({ level }: { readonly level?: unknown }): number {
   return typeof level === 'number' ? level : entryLevel.v2;
 }
@@ -124,7 +127,7 @@ export function decodeHelloAnswer(payload: Buffer): HelloAnswer {
   return answer as HelloAnswer;
 }
 
-/** A Raft message; snapshots travel on connections of their own. */
+/** Encodes a Raft message. Snapshots are sent on separate connections. */
 export function encodeMessage(message: Exclude<Message, { kind: 'snapshot' }>): Encoded {
   const { term } = message;
   switch (message.kind) {
@@ -187,7 +190,7 @@ export function encodeHostMessage(message: HostMessage): Encoded {
   }
 }
 
-/** A Raft message, or undefined when the type is none of them. Throws FrameError when malformed. */
+/** Returns undefined if `type` is not a Raft message. Throws `FrameError` if the payload is malformed. */
 export function decodeMessage(
   type: number,
   payload: Buffer,
@@ -230,7 +233,7 @@ export function decodeMessage(
   }
 }
 
-/** A request between hosts, or undefined when the type is none of them. */
+/** Returns undefined if `type` is not a host message. */
 export function decodeHostMessage(type: number, payload: Buffer): HostMessage | undefined {
   switch (type) {
     case frameType.propose:
@@ -270,8 +273,8 @@ export function decodeHostMessage(type: number, payload: Buffer): HostMessage | 
 
 function readBlock(bytes: Buffer): readonly Entry[] {
   if (bytes.length === 0) return [];
-  // The received slab is reused by the socket layer and shared with other frames: entries outlive
-  // it, and the same copy goes into this member's log file.
+  // Copy the bytes, because the socket reuses its receive buffer and shares it with other frames,
+  // and the entries outlive it. The same copy is later written to the WAL.
   const block = Buffer.from(bytes);
   const entries = decodeEntries(block);
   rememberBlock(entries, block);

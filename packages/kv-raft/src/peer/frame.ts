@@ -1,6 +1,6 @@
-// Frames on a peer connection: u32 length · u32 CRC-32 · u8 type · payload. Length and CRC cover
-// type and payload. A frame that is too long or damaged ends the connection: there is no way to
-// find the next one.
+// Framing on a peer connection: u32 length · u32 CRC-32 · u8 type · payload. The length and the CRC
+// cover the type and the payload. An oversized or corrupt frame closes the connection, because the
+// next frame cannot be located.
 import { crc32 } from 'node:zlib';
 import { CodedError } from '@corral/kit';
 import { extendCrc } from '../disk/checksum.js';
@@ -8,13 +8,13 @@ import { extendCrc } from '../disk/checksum.js';
 export class FrameError extends CodedError<'E_PEER_FRAME'> {}
 
 export const frameHeadBytes = 9;
-/** One append of the largest client request, and room for the rest. */
+/** Enough for an append with the largest client request, plus headroom. */
 const frameBytesMax = 64 * 1024 * 1024;
 
-/** The first bytes of a connection of ours; no HTTP method begins with a zero byte. */
+/** The first bytes of a peer protocol connection. No HTTP method starts with a zero byte. */
 export const magic = Buffer.from([0x00, 0x43, 0x52, 0x4c]);
 
-/** The head of a frame of `parts`; the parts follow it unchanged on the wire. */
+/** Builds the header of a frame whose payload is `parts`. The parts follow it on the wire unchanged. */
 export function frameHead(type: number, parts: readonly Uint8Array[]): Buffer {
   const head = Buffer.allocUnsafe(frameHeadBytes);
   head.writeUInt8(type, 8);
@@ -29,7 +29,7 @@ export function frameHead(type: number, parts: readonly Uint8Array[]): Buffer {
   return head;
 }
 
-/** Cuts a byte stream into frames. */
+/** Splits a byte stream into frames. */
 export class FrameReader {
   readonly #onFrame: (type: number, payload: Buffer) => void;
   #chunks: Buffer[] = [];
@@ -40,12 +40,12 @@ export class FrameReader {
     this.#onFrame = onFrame;
   }
 
-  /** The head of a frame is there, and not all of the rest. */
+  /** Whether a frame's header has arrived, but not all of its payload. */
   get isWithin(): boolean {
     return this.#needed > frameHeadBytes;
   }
 
-  /** Throws FrameError on bytes that are no frame. */
+  /** Throws `FrameError` on an invalid frame. */
   push(chunk: Buffer): void {
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;

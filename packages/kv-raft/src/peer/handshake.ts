@@ -1,5 +1,5 @@
-// Opening a connection: dial, hello, answer. A connection is up only after the answer; `connect`
-// alone proves nothing (a stopped process accepts too).
+// Opens a peer connection: dials, sends the hello and reads the response. The connection is up only
+// after the response, because even a paused process accepts TCP connections.
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as tlsConnect } from 'node:tls';
@@ -14,43 +14,49 @@ export type DialResult =
       readonly kind: 'up';
       readonly socket: Socket;
       readonly rest: Buffer;
-      /** By how much the clocks of both differ at least, however long the answer was on its way. */
+      /** A lower bound on the difference between the two clocks, which holds however long the response took. */
       readonly clockDifferenceMs: number;
-      /** What log entries the other side understands. */
+      /** The entry level that the peer supports. */
       readonly level: number;
-      /** It says that this member has taken part before. */
+      /** The peer reports that this member has started before. */
       readonly hasStarted: boolean;
-      /** The dial that the other side gave up for this one. */
+      /** The ID of the dial that the peer abandoned in favor of this one. */
       readonly gaveUp: number | undefined;
     }
-  /** It understands less than this cluster needs. */
+  /** The peer's entry level is too low for this cluster. */
   | { readonly kind: 'behind' }
   | { readonly kind: 'refused-by-peer'; readonly answer: HelloAnswer & { readonly ok: false } }
-  /** Nothing listens there: the process is gone, or not there yet. */
+  /** The connection was refused: the process has exited or has not started yet. */
   | { readonly kind: 'nobody' }
-  /** Closed before hello, silent, unreachable: no evidence of anything. */
+  /**
+   * The peer closed the connection, did not respond or was unreachable. None of these proves
+   * anything about its process.
+   */
   | {
       readonly kind: 'failed';
       readonly reason: string;
-      /** The other side reset or ended the connection before it answered. */
+      /** The peer reset or closed the connection before it responded. */
       readonly beforeHello: boolean;
     };
 
-/** As long as etcd waits: peers can be far from each other. (etcd 3.4, rafthttp/transport.go, ConnReadTimeout) */
+/**
+ * The same as etcd's timeout, because peers can be far apart. (etcd 3.4, rafthttp/transport.go,
+ * ConnReadTimeout)
+ */
 export const answerTimeoutMs = 5_000;
-/** For a connection to come up, beside an election timeout. (etcd 3.4, etcdserver/config.go, peerDialTimeout) */
+/** The dial timeout is this plus one election timeout. (etcd 3.4, etcdserver/config.go, peerDialTimeout) */
 const dialExtraMs = 1_000;
 const helloBytesMax = 64 * 1024;
 
-/** Dials one peer URL and shakes hands. Never rejects. */
+/** Dials one peer URL and performs the handshake. Never rejects. */
 export function dialPeer(options: {
   readonly url: string;
-  /** Asked for when it is sent: this member may learn of the other one meanwhile. */
+  /** Called when the hello is sent, because this member may learn more about the peer while it connects. */
   readonly hello: () => Hello;
   readonly clock: Clock;
   readonly dialling: Dialling;
   readonly electionTimeoutMs: number;
-  /** The least that the other side has to understand. */
+  /** The lowest entry level that the peer must support. */
   readonly levelMin: number;
   readonly onSocket: (socket: Socket) => void;
 }): Promise<DialResult> {
@@ -110,7 +116,7 @@ function open(
   return { socket, upEvent: 'secureConnect' };
 }
 
-/** `measureClockDifference` judges the clock of who answers, which was read between hello and now. */
+/** `measureClockDifference` receives the responder's wall time, which was read between the hello and now. */
 function readAnswer(
   socket: Socket,
   levelMin: number,
@@ -145,10 +151,7 @@ function readAnswer(
   );
 }
 
-/**
- * Reads exactly one frame; what follows it is handed on untouched, since it belongs to whoever
- * uses the connection next.
- */
+/** Reads exactly one frame. The bytes after it are passed on as `rest`, for the next user of the connection. */
 export function readFirstFrame(
   socket: Socket,
   begun: Buffer,
@@ -182,7 +185,7 @@ export function readFirstFrame(
   look();
 }
 
-/** Ends a socket that nobody listens to any more; late errors on it mean nothing. */
+/** Destroys a socket that is no longer needed, and ignores any later errors on it. */
 export function discard(socket: Socket): void {
   socket.on('error', () => undefined);
   socket.destroy();

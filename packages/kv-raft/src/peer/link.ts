@@ -1,5 +1,5 @@
-// One open connection to a peer after the handshake: frames out with one write for all of a turn, frames in,
-// silence noticed. What a frame means is the transport's business.
+// An established peer connection. Writes all frames of one event-loop iteration together, splits
+// incoming bytes into frames, and detects silence. The transport interprets the frames.
 import type { Socket } from 'node:net';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
@@ -12,32 +12,32 @@ import type { PeerMetrics } from './peer-metrics.js';
 export type LinkOptions = {
   readonly socket: Socket;
   readonly clock: Clock;
-  /** Nothing heard for this long: the connection is given up. */
+  /** The link is closed if nothing is received for this long. */
   readonly silenceMs: number;
-  /** Something is said at least this often. */
+  /** A ping is sent if nothing else has been sent for this long. */
   readonly pingMs: number;
   readonly metrics?: PeerMetrics | undefined;
   readonly onFrame: (type: number, payload: Buffer) => void;
-  /** Bytes of a frame that is not complete yet. */
+  /** Called when only part of a frame has arrived. */
   readonly onPart: () => void;
   /** Called once. */
   readonly onClose: (end: LinkEnd) => void;
 };
 
 export type LinkEnd = {
-  /** The other side reset or ended it; else this side gave it up. */
+  /** True if the peer reset or closed the connection, and false if this side did. */
   readonly ended: boolean;
-  /** It was given up because nothing was heard. */
+  /** Whether this side closed the link because nothing was received. */
   readonly silent: boolean;
   readonly reason: string;
 };
 
-/** The frames of this turn, which the socket holds back. */
+/** The frames of the current event-loop iteration, which the corked socket is buffering. */
 type Held = { readonly since: number; readonly bytesBefore: number; readonly types: number[] };
 
-/** Unsent bytes above which appends are dropped: Raft sends them again. */
+/** Appends are dropped while more than this many bytes are unsent. Raft resends them. */
 const queueBytesMax = 16 * 1024 * 1024;
-/** Above this everything is dropped. */
+/** All frames are dropped while more than this many bytes are unsent. */
 const hardQueueBytesMax = 2 * queueBytesMax;
 
 export class Link {
@@ -45,7 +45,7 @@ export class Link {
   readonly #reader: FrameReader;
   readonly #timer: Timer;
   #heardAt: number;
-  /** The first bytes come when the answer has gone all the way, and they as well. */
+  /** Longer at first, because the first bytes can take a full round trip after the handshake response. */
   #patienceMs: number;
   #spokeAt: number;
   #held: Held | undefined;
@@ -77,18 +77,20 @@ export class Link {
     return this.#closed;
   }
 
-  /** Since when nothing was heard. */
   get heardAt(): number {
     return this.#heardAt;
   }
 
-  /** Starts reading; `rest` are the bytes that came right behind the handshake. */
+  /** Starts reading. `rest` holds the bytes that arrived right after the handshake. */
   start(rest: Buffer): void {
     if (rest.length > 0) this.#onData(rest);
     this.#options.socket.resume();
   }
 
-  /** The frames leave with all others of this turn: a write costs much more than its bytes. */
+  /**
+   * Sends the frames in one write with all others of this event-loop iteration, because the fixed
+   * cost of a write dominates.
+   */
   send(frames: readonly Encoded[]): void {
     if (this.#closed) return;
     const { socket, clock, metrics } = this.#options;
@@ -117,7 +119,7 @@ export class Link {
     }
   }
 
-  /** Gives the connection up, behind what was sent in this turn. */
+  /** Flushes the buffered frames, then closes the connection. */
   destroy(reason: string): void {
     this.#gaveUp ??= reason;
     this.#flush();
@@ -160,7 +162,7 @@ export class Link {
     const { clock, pingMs } = this.#options;
     const now = clock.now();
     if (now - this.#heardAt > this.#patienceMs) {
-      // After a stall of this process the answer may wait in the socket: look there first.
+      // If this process stalled, data may be waiting in the socket. Let it be read first.
       setImmediate(() => {
         if (clock.now() - this.#heardAt <= this.#patienceMs) return;
         this.#silent = this.#gaveUp === undefined;

@@ -1,6 +1,6 @@
-// One other member: keeps a connection to it, whoever dialled. Both sides dial after a loss; when
-// they meet, the connection that the lower id dialled is kept. A refused dial after a lost
-// connection is the evidence that the other process is gone.
+// Maintains the connection to one peer, whichever side dialed it. After a disconnect both sides
+// dial, and if they collide, the connection dialed by the lower ID is kept. A refused dial after a
+// lost connection is taken as proof that the peer's process has exited.
 import type { Socket } from 'node:net';
 import { backoff, errorMessage } from '@corral/kit';
 import type { Clock, Dialling, Logger, Prng, Timer } from '@corral/kit';
@@ -23,12 +23,12 @@ export type PeerConnectionOptions = {
   readonly prng: Prng;
   readonly dialling: Dialling;
   readonly electionTimeoutMs: number;
-  /** After so long without a word a connection is given up. */
+  /** The connection is closed if nothing is received for this long. */
   readonly silenceMs: number;
   readonly metrics?: PeerMetrics | undefined;
   readonly onFrame: (type: number, payload: Buffer) => void;
   readonly onPart: () => void;
-  /** What log entries this member understands, and the least that the other one has to. */
+  /** The entry level that this member supports. `levelMin` returns the lowest level that the peer must support. */
   readonly level: number;
   readonly levelMin: () => number;
   readonly onStartedBefore: () => void;
@@ -40,7 +40,7 @@ export type PeerConnectionOptions = {
 const redialFirstMs = 5;
 const redialMaxMs = 100;
 const clockDifferenceMaxMs = 1_000;
-/** A member of an older version comes back as a newer one, which dials itself. */
+/** Redial an outdated peer only rarely. Once it is upgraded, it dials this member itself. */
 const behindPauseMs = 5_000;
 
 export class PeerConnection {
@@ -51,26 +51,25 @@ export class PeerConnection {
   #nextUrl = 0;
   #link: Link | undefined;
   #dialling: Socket | undefined;
-  /** Of the last dial. */
   #dialNumber = 0;
-  /** The dial that the peer gave up for the connection that is there, or was. */
+  /** The dial that the peer abandoned in favor of the current or most recent connection. */
   #gaveUpByPeer: number | undefined;
   #redial: Timer | undefined;
   #closed = false;
   #failures = 0;
   #lastRefusal = '';
   /**
-   * The peer itself reset or ended an established connection, and no dial since then has met
-   * anything but that same end: the next refused dial proves that its process is gone.
+   * The peer reset or closed an established connection, and has done the same to every dial since.
+   * If the next dial is refused, the peer's process has exited.
    */
   #endedByPeer = false;
-  /** Nothing was heard on the last connection, and its other end may still be there. */
+  /** The last connection timed out, and the peer may still be running. */
   #fellSilent = false;
-  /** Without a pause in between, after the connection that was lost last. */
+  /** Whether the one extra dial without a delay has been used since the last disconnect. */
   #dialledTwice = false;
   #upSince = 0;
   #linkLevel = 0;
-  /** Counters of earlier links. */
+  /** The traffic totals of closed links. */
   readonly #before = { sentMessages: 0, sentBytes: 0, receivedMessages: 0, receivedBytes: 0 };
 
   constructor(options: PeerConnectionOptions) {
@@ -83,13 +82,16 @@ export class PeerConnection {
     return this.#link !== undefined;
   }
 
-  /** It is connected, and has said nothing for an election time-out: paused, or behind a cut. */
+  /**
+   * Whether the peer is connected but has sent nothing for an election timeout, because it is
+   * paused or partitioned.
+   */
   get isSilent(): boolean {
     const { clock, electionTimeoutMs } = this.#options;
     return this.#link !== undefined && clock.now() - this.#link.heardAt > electionTimeoutMs;
   }
 
-  /** Without any address only the peer itself can connect. */
+  /** Without any URL, this side cannot dial, but the peer can still connect. */
   set({ peerUrls: urls, hasStarted = false }: Omit<PeerAddress, 'id'>): void {
     const before = this.#urls;
     this.#urls = urls;
@@ -102,7 +104,7 @@ export class PeerConnection {
     else for (const { type } of frames) this.#options.metrics?.failed(type);
   }
 
-  /** The peer dialled and said hello. Gives the answer; with `ok` the socket becomes the link. */
+  /** Responds to a hello from the peer. If the hello is accepted, the socket becomes the link. */
   offer(
     socket: Socket,
     {
@@ -118,7 +120,8 @@ export class PeerConnection {
       return;
     }
     const ownIsKept = this.#dialling !== undefined && !this.#dialling.connecting && self < id;
-    // Its hello can come behind the answer to the other dial: the peer has closed that connection since.
+    // The hello of an abandoned dial can arrive after the response to this member's dial. The peer
+    // has already closed that connection.
     const isGivenUp = dial !== undefined && dial === this.#gaveUpByPeer;
     if (ownIsKept || isGivenUp) {
       answer({ ok: false, reason: 'simultaneous', message: 'both sides dialled at once' });
@@ -126,8 +129,8 @@ export class PeerConnection {
     }
     const gaveUp = this.#dialling === undefined ? {} : { gaveUp: this.#dialNumber };
     this.#abandonDial();
-    // A peer that dials has lost the old connection, whatever this side believes. This side must not
-    // dial for it: the peer would take that dial for a newer connection in its turn, and so on.
+    // A peer that dials has lost the old connection, even if it looks open here. Do not redial when
+    // closing it, or the peer would treat that dial as a newer connection too, and so on forever.
     const old = this.#link;
     this.#link = undefined;
     if (old !== undefined) {
@@ -140,7 +143,7 @@ export class PeerConnection {
     this.#adopt(socket, rest, level);
   }
 
-  /** Ends a connection to a member that understands less than `levelMin` says now. */
+  /** Closes the connection if the peer's entry level is below the current `levelMin`. */
   endIfBehind(): void {
     if (this.#linkLevel < this.#options.levelMin())
       this.#link?.destroy('the peer runs an older version');
@@ -193,7 +196,7 @@ export class PeerConnection {
       electionTimeoutMs,
       prng,
     } = this.#options;
-    // By chance: a member that was started anew must not repeat a number of its former life.
+    // The ID is random, so that a restarted member does not reuse the IDs of its previous process.
     const dial = prng.below(2 ** 32);
     this.#dialNumber = dial;
     const hello = (): Hello => ({ protocol: 1, clusterId, from, to, dial, ...this.#told() });
@@ -224,11 +227,12 @@ export class PeerConnection {
         this.#nextUrl += 1;
         this.#failures += 1;
         const evident = result.kind === 'nobody' && this.#endedByPeer;
-        // A process that dies may still accept for a moment: that alone says neither yes nor no.
+        // An exiting process may still accept connections briefly, so a closed dial proves nothing
+        // either way.
         const mayDie = this.#endedByPeer && result.kind === 'failed' && result.beforeHello;
         if (!mayDie) this.#endedByPeer = false;
         if (evident) this.#options.onDown('refused');
-        // Another process, or none, where one was silent.
+        // The silent peer's process has exited or has been replaced.
         const isOver = result.kind === 'nobody' || (result.kind === 'failed' && result.beforeHello);
         if (this.#fellSilent && isOver) {
           this.#fellSilent = false;
@@ -236,7 +240,7 @@ export class PeerConnection {
         }
         if (result.kind === 'refused-by-peer') this.#onRefusal(result.answer);
         if (result.kind === 'failed') this.#onFailure(url, result.reason);
-        // Its end was the end of what accepted, too: the next dial can tell.
+        // If the peer was exiting, its listener is closed by now, so an immediate dial will tell.
         if (mayDie && !this.#dialledTwice) {
           this.#dialledTwice = true;
           this.#dial();
@@ -245,7 +249,10 @@ export class PeerConnection {
     );
   }
 
-  /** Keys expire by the clock of whoever leads. (etcd 2.3, rafthttp/probing_status.go) */
+  /**
+   * A clock difference matters because keys expire by the leader's clock. (etcd 2.3,
+   * rafthttp/probing_status.go)
+   */
   #judgeClocks(differenceMs: number): void {
     if (differenceMs <= clockDifferenceMaxMs) return;
     const { id, logger } = this.#options;
@@ -284,7 +291,7 @@ export class PeerConnection {
     }
   }
 
-  /** A certificate that does not fit will not fit at the next dial: somebody has to know. */
+  /** Logs failed TLS dials, because a certificate problem will not go away on a retry. */
   #onFailure(url: string, reason: string): void {
     if (!url.startsWith('https:') || this.#lastRefusal === reason) return;
     this.#lastRefusal = reason;
@@ -301,7 +308,7 @@ export class PeerConnection {
       pingMs: electionTimeoutMs / 4,
       metrics,
       onFrame: (type, payload) => {
-        // Frames of an older connection of the same peer mean nothing any more.
+        // Ignore frames from a link that has been replaced.
         if (this.#link !== link) return;
         try {
           onFrame(type, payload);
@@ -336,13 +343,13 @@ export class PeerConnection {
     this.#fellSilent = end.silent;
     this.#dialledTwice = false;
     onDown(end.silent ? 'silent' : 'lost');
-    // A connection that ends as soon as it is there must not be dialled in a tight loop.
+    // Back off if the connection closed right after it opened, to avoid a tight dial loop.
     if (clock.now() - this.#upSince < redialMaxMs) {
       this.#dialLater();
       return;
     }
     this.#pauses.reset();
-    // At once: if nobody listens there any more, the cluster wants to know now.
+    // Dial immediately, so that the cluster finds out at once if the peer has exited.
     this.#dial();
   }
 

@@ -1,4 +1,4 @@
-// The addresses that other members dial: bound first, served when the member is ready.
+// The listeners that peers dial. They are bound first, and served once the member is ready.
 import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
@@ -6,8 +6,8 @@ import type { TlsFiles } from '@corral/kit';
 import type { ListenAddress } from '@corral/server-kit';
 
 /**
- * Binds the peer addresses, the secure ones with `tls`; nothing is served yet. Rejects with the
- * system's error.
+ * Binds the peer addresses, using `tls` for the secure ones, but does not serve them yet. Rejects
+ * with the system error.
  */
 export async function bindPeerListeners(
   addresses: readonly ListenAddress[],
@@ -40,7 +40,7 @@ function tlsServer(tls: TlsFiles | undefined): Server {
   return server;
 }
 
-/** Where a listener really is (its port was perhaps chosen by the system). */
+/** Returns the address that a listener is bound to, including a port that the system chose. */
 export function addressOf(server: Server): ListenAddress {
   const { address, port } = server.address() as AddressInfo;
   return { host: address, port, secure: 'setSecureContext' in server };

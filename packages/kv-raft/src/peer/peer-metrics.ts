@@ -1,4 +1,4 @@
-// The traffic with one other member, counted under etcd's names of messages. (etcd 2.3
+// Metrics for the traffic with one peer, labeled with etcd's message type names. (etcd 2.3
 // documentation, metrics.md, rafthttp)
 import type { Counter, Durations } from '@corral/kit';
 import type { NodeId } from '@corral/raft';
@@ -21,7 +21,7 @@ const messageTypes: ReadonlyMap<number, string> = new Map([
   [frameType.snapshotEnd, 'MsgSnap'],
 ]);
 
-/** Counters of the traffic with all members. */
+/** The traffic metrics that all peers share. */
 export type TrafficMetrics = {
   readonly messagesSent: Durations;
   readonly messagesFailed: Counter;
@@ -34,17 +34,20 @@ export class PeerMetrics {
   readonly #metrics: TrafficMetrics;
   readonly #id: NodeId;
   readonly #isMember: () => boolean;
-  /** By frame type; made once, since every message needs them. */
+  /** Label strings by frame type, cached because every message needs them. */
   readonly #labels = new Map<number, string>();
 
-  /** Nothing is counted while `isMember` says no: anybody can connect under any id. */
+  /** Nothing is counted while `isMember` returns false, because anyone can connect with any ID. */
   constructor(metrics: TrafficMetrics, id: NodeId, isMember: () => boolean) {
     this.#metrics = metrics;
     this.#id = id;
     this.#isMember = isMember;
   }
 
-  /** `durationMs`: until the system had taken it; of a snapshot until the other disk had it. */
+  /**
+   * `durationMs` is the time until the operating system accepted the message. For a snapshot, it is
+   * the time until the peer had it on disk.
+   */
   sent(type: number, durationMs: number): void {
     if (this.#isMember()) this.#metrics.messagesSent.add(durationMs, this.#labelsOf(type));
   }

@@ -1,6 +1,6 @@
-// The transport over TCP: one connection per pair of members, and one listener per peer URL that
-// serves our protocol and, to everything that begins like HTTP, the routes that real etcd proxies
-// and etcdctl ask there (/members, /version).
+// The TCP transport, with one connection per pair of members and one listener per peer URL. A
+// listener serves the peer protocol, and also the HTTP routes that real etcd proxies and etcdctl
+// request there (/members, /version).
 import { createServer as createHttpServer } from 'node:http';
 import type { RequestListener, Server as HttpServer } from 'node:http';
 import type { Server, Socket } from 'node:net';
@@ -39,13 +39,19 @@ import { PeerMetrics } from './peer-metrics.js';
 import type { TrafficMetrics } from './peer-metrics.js';
 import { receiveSnapshot, sendSnapshot } from './snapshot-stream.js';
 
-/** Until the first byte; of HTTP until the end of the one exchange that a connection is for. */
+/** The timeout for a connection's first byte. For HTTP, it covers the connection's single request and response. */
 const firstBytesMs = 10_000;
-/** For the rest of a hello that has begun. */
+/** The timeout for the rest of a hello, once its first bytes have arrived. */
 const helloTimeoutMs = 500;
-/** Connections under ids that are no member's as far as this member knows: it may lag behind. */
+/**
+ * The limit on connections from IDs that this member does not know. Some are allowed, because its
+ * membership may be stale.
+ */
 const strangersMax = 32;
-/** Of `reservedDescriptors`: members and strangers, the others have yet to say who they are. */
+/**
+ * The peer port's share of `reservedDescriptors`. It covers members, unknown peers, and connections
+ * that have not identified themselves yet.
+ */
 const connectionsMax = 100;
 
 export type PeerTransportOptions = {
@@ -59,9 +65,9 @@ export type PeerTransportOptions = {
   readonly prng: Prng;
   readonly dialling: Dialling;
   readonly electionTimeoutMs: number;
-  /** After so long without a word a connection is given up; default: the election time-out. */
+  /** A connection is closed if nothing is received for this long. Defaults to the election timeout. */
   readonly silenceMs?: number | undefined;
-  /** What log entries this member understands. */
+  /** The entry level that this member supports. */
   readonly level: number;
   readonly metrics?: TrafficMetrics | undefined;
 };
@@ -75,19 +81,21 @@ export class PeerTransport implements Transport {
   #addresses = new Map<NodeId, readonly string[]>();
   #removed: ReadonlySet<NodeId> = new Set();
   #closed = false;
-  /** What the others have to understand. */
+  /** The lowest entry level that peers must support. */
   #levelMin: number = entryLevel.v2;
   #lastComplaint = -Infinity;
 
   constructor(options: PeerTransportOptions) {
     this.#options = options;
-    // It never listens itself, so Node checks none of its limits: #onConnection has one for all.
+    // This server never listens, so Node enforces none of its limits. `#onConnection` sets one
+    // overall timeout instead.
     this.#http = createHttpServer((request, response) => {
       response.shouldKeepAlive = false;
       options.httpHandler(request, response);
     });
     for (const server of options.servers) {
-      // Handshakes of TLS need room and have to end with this transport, too.
+      // Track sockets from before the TLS handshake, so that they count toward the limit and close
+      // with the transport.
       server.on('connection', (socket: Socket) => this.#connections.add(socket));
       if (!addressOf(server).secure) {
         server.on('connection', (socket) => this.#onConnection(socket));
@@ -188,7 +196,8 @@ export class PeerTransport implements Transport {
       onUp: (said) => events.onPeerUp(id, said),
       onDown: (reason) => {
         events.onPeerDown(id, reason);
-        // Nobody dials a stranger: without a connection, a newer one too, nothing of it is kept.
+        // Unknown peers are never dialed, so forget this one unless a newer connection has replaced
+        // the closed one.
         queueMicrotask(() => {
           const isLeft = this.#isStranger(id) && !peer.up && this.#peers.get(id) === peer;
           if (isLeft) this.#peers.delete(id);
@@ -216,7 +225,7 @@ export class PeerTransport implements Transport {
     if (hostMessage !== undefined) events.onHostMessage(from, hostMessage);
   }
 
-  /** Tells our protocol from HTTP by the first byte. */
+  /** Distinguishes the peer protocol from HTTP by the first byte. */
   #onConnection(socket: Socket): void {
     if (this.#closed) {
       discard(socket);
@@ -246,7 +255,7 @@ export class PeerTransport implements Transport {
       discard(socket);
     };
     if (begun.length < magic.length) {
-      // The network may cut anywhere.
+      // TCP may split the magic bytes across chunks.
       socket.once('data', (chunk: Buffer) => {
         timer.cancel();
         this.#onOwnProtocol(socket, Buffer.concat([begun, chunk]));
@@ -278,7 +287,7 @@ export class PeerTransport implements Transport {
         socket.write(bytes);
         return;
       }
-      // Whatever happens to a refused connection from here on means nothing.
+      // Ignore any further errors on a rejected connection.
       socket.on('error', () => undefined);
       socket.end(bytes);
     };
@@ -348,14 +357,14 @@ export class PeerTransport implements Transport {
     return !this.#addresses.has(id);
   }
 
-  /** A member shows a certificate that would also do where the others dial it. */
+  /** A member must present a certificate that is also valid for its peer URLs. */
   #whyNotCertificate(
     { from }: Hello,
     socket: Socket,
   ): (HelloAnswer & { readonly ok: false }) | undefined {
-    // Not demanded (-peer-client-cert-auth).
+    // Client certificates are not required without -peer-client-cert-auth.
     if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
-    // Of a member that is not known here yet only the use of its certificate can be checked.
+    // For an unknown member, only the certificate's key usage can be checked.
     const urls = this.#addresses.get(from) ?? [];
     const problem = whyNotMember(socket.getPeerCertificate(), urls);
     if (problem === undefined) return undefined;
@@ -395,7 +404,7 @@ export class PeerTransport implements Transport {
     });
   }
 
-  /** At most one line a minute: a foreign peer dials again and again. */
+  /** Logs at most once a minute, because a rejected peer keeps redialing. */
   #complain(hello: Hello, refusal: HelloAnswer & { readonly ok: false }): void {
     const now = this.#options.clock.now();
     if (now - this.#lastComplaint < 60_000) return;
@@ -405,14 +414,15 @@ export class PeerTransport implements Transport {
   }
 }
 
-/** id-kp-serverAuth of extended key usage. (RFC 5280, 4.2.1.12) */
+/** The OID of the extended key usage id-kp-serverAuth. (RFC 5280, 4.2.1.12) */
 const serverAuth = '1.3.6.1.5.5.7.3.1';
 
 /**
- * The CA alone says that a certificate belongs to the installation; the names in it say to which machine. Why a
- * certificate cannot be that of the member with these peer URLs (none: they are not known, and
- * any member's will do); undefined when it can. The same pair serves a member for listening and for
- * dialling, so it has to be one for servers and has to name the host of one of the URLs.
+ * Returns why a certificate cannot belong to the member with these peer URLs, or undefined if it
+ * can. The CA only proves that it belongs to the installation, and its names identify the machine.
+ * A member uses the same certificate for listening and dialing, so it must allow server
+ * authentication and match the host of one URL. If `peerUrls` is empty, the member is unknown and
+ * any host is accepted.
  */
 function whyNotMember(
   certificate: Pick<PeerCertificate, 'subject' | 'subjectaltname' | 'ext_key_usage'>,

@@ -1,5 +1,6 @@
-// A snapshot on a connection of its own, so that heartbeats never wait behind it: chunks one way,
-// with the socket's back-pressure, and one frame back when the file is safe.
+// Transfers a snapshot on a dedicated connection, so that it never delays heartbeats. The sender
+// streams chunks with backpressure, and the receiver responds with one frame once the file is
+// durable.
 import type { Socket } from 'node:net';
 import { drained, errorMessage } from '@corral/kit';
 import type { Clock, Dialling, Logger } from '@corral/kit';
@@ -11,10 +12,10 @@ import { FrameReader, frameHead } from './frame.js';
 import { dialPeer, discard } from './handshake.js';
 import type { DialResult } from './handshake.js';
 
-/** A transfer on which nothing moves for this long is given up. */
+/** A transfer is aborted if it is idle for this long. */
 const idleMs = 30_000;
 
-/** True when the follower says that the snapshot is on its disk. Never rejects. */
+/** Resolves to true when the follower confirms that the snapshot is on its disk. Never rejects. */
 export async function sendSnapshot(options: {
   /** Tried in order. */
   readonly urls: readonly string[];
@@ -71,7 +72,7 @@ async function dialAny(
   return undefined;
 }
 
-/** True when the whole snapshot is on disk here. Never rejects. */
+/** Resolves to true when the complete snapshot is on the local disk. Never rejects. */
 export async function receiveSnapshot(options: {
   readonly socket: Socket;
   readonly rest: Buffer;
@@ -99,7 +100,7 @@ export async function receiveSnapshot(options: {
   try {
     if (rest.length > 0) reader.push(rest);
     await writeAll(chunks, writer);
-    // Leaving the loop early would end the socket, and with it the way back for the answer.
+    // By default, leaving the loop destroys the socket, which is still needed for the response.
     const incoming = socket.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>;
     if (!sawEnd()) {
       for await (const data of incoming) {

@@ -1,15 +1,15 @@
-// The seam between the host and the other members. Delivery is not promised: a message may be lost,
-// never altered. The real one is peer/; tests and the simulator have one in memory.
+// The interface between the host and its peers. A message may be lost, but is never altered.
+// `PeerTransport` is the real implementation, and the tests and the simulator have in-memory ones.
 import type { Message, NodeId, SnapshotMeta } from '@corral/raft';
 import type { SnapshotWriter } from '../disk/storage.js';
 
-/** A client request on its way to the leader, or the answer. Requests have identity (R26). */
+/** A client request that is forwarded to the leader, or the response to one. Requests carry IDs. */
 export type HostMessage =
-  /** Propose these commands (entry data, each with its request id inside). */
+  /** Proposes commands. Each is the data of an entry, and contains its request ID. */
   | { readonly kind: 'propose'; readonly commands: readonly Uint8Array[] }
-  /** The same, from a member that was taken for the leader. Nobody hears of one that is not taken. */
+  /** Like `propose`, but relayed by a member that was mistaken for the leader. Rejections are not reported. */
   | { readonly kind: 'handOn'; readonly commands: readonly Uint8Array[] }
-  /** The leader did not take the commands with these request ids (nothing was appended). */
+  /** The leader rejected the commands with these request IDs, and appended none of them. */
   | {
       readonly kind: 'proposalRefused';
       readonly requestIds: readonly number[];
@@ -21,7 +21,7 @@ export type HostMessage =
       readonly requestId: number;
       readonly error: { readonly code: string; readonly message: string } | undefined;
     }
-  /** Ask the leader for a read index; `round` is the asker's own counter. */
+  /** Requests a read index from the leader. `round` is a counter of the requester. */
   | { readonly kind: 'readIndex'; readonly round: number }
   | {
       readonly kind: 'readIndexAnswer';
@@ -29,36 +29,36 @@ export type HostMessage =
       readonly index: number | undefined;
     };
 
-/** Why a connection to a peer ended (evidence for quick failover, P10). */
+/** Why a peer connection closed. Quick failover uses this as evidence that the leader is gone. */
 export type PeerDownReason =
-  /** Reset or ended, and the next dial was refused: the process is gone. */
+  /** The peer reset or closed the connection, and the next dial was refused, so its process has exited. */
   | 'refused'
-  /** This side heard nothing for long and gave it up: the process may be paused, or behind a cut. */
+  /** This side closed the connection after a long silence. The peer may be paused or partitioned. */
   | 'silent'
-  /** Reset or ended; or one that was silent before turns out to have ended meanwhile. */
+  /** The peer reset or closed the connection, or a previously silent peer turned out to have exited. */
   | 'lost';
 
 export interface TransportEvents {
   onMessage(message: Message): void;
   onHostMessage(from: NodeId, message: HostMessage): void;
-  /** Bytes of a large message have come, not all of it yet. */
+  /** Part of a large message has arrived, but not all of it. */
   onPart(from: NodeId): void;
-  /** All bytes of the snapshot that `message` announces are on disk (finished, not committed). */
+  /** The snapshot that `message` describes is completely on disk (finished, but not committed). */
   onSnapshot(from: NodeId, message: Message & { readonly kind: 'snapshot' }): void;
   onSnapshotSent(to: NodeId, arrived: boolean): void;
-  /** A peer says that this member has taken part before. Comes ahead of all that it has to say. */
+  /** A peer reports that this member has started before. Called before any message from that peer. */
   onStartedBefore(): void;
-  /** `level`: what entries it understands; left out where nobody asks for it. */
+  /** `level` is the entry level that the peer supports. Transports that do not check levels omit it. */
   onPeerUp(node: NodeId, level?: number): void;
   onPeerDown(node: NodeId, reason: PeerDownReason): void;
-  /** A peer says that this member was removed from the cluster. */
+  /** A peer reports that this member has been removed from the cluster. */
   onRemoved(): void;
 }
 
 export type PeerAddress = {
   readonly id: NodeId;
   readonly peerUrls: readonly string[];
-  /** It has taken part before: it is told so, since it may have lost its data. */
+  /** The peer has started before. The handshake tells it so, because it may have lost its data. */
   readonly hasStarted?: boolean;
 };
 
@@ -74,23 +74,23 @@ export type PeerStats = {
 };
 
 export interface Transport {
-  /** Sends what can be sent now; what cannot is dropped. One flush per call per peer. */
+  /** Sends the messages that can be sent now, and drops the rest. Flushes once per call and peer. */
   send(messages: readonly Message[]): void;
   sendHost(to: NodeId, message: HostMessage): void;
-  /** The current members other than this one. Connections to others are ended. */
+  /** Sets the current members, excluding this one. Connections to any other IDs are closed. */
   setPeers(peers: readonly PeerAddress[]): void;
-  /** Ids that were removed from the cluster: told so when they connect. */
+  /** Sets the IDs of removed members, which are told about their removal when they connect. */
   setRemoved(ids: ReadonlySet<NodeId>): void;
-  /** Turns away members that understand less, those that are connected too. */
+  /** Rejects peers with a lower entry level, including those that are already connected. */
   requireLevel?(level: number): void;
   connected(node: NodeId): boolean;
-  /** It is connected, and has said nothing for an election time-out. */
+  /** Whether the peer is connected but has sent nothing for an election timeout. */
   isSilent?(node: NodeId): boolean;
   stats(): readonly PeerStats[];
   close(): Promise<void>;
 }
 
-/** Gives the transport access to snapshot bytes. */
+/** Lets the transport read and write snapshot data. */
 export interface SnapshotBytes {
   read(meta: SnapshotMeta): AsyncIterable<Uint8Array>;
   create(meta: SnapshotMeta): Promise<SnapshotWriter>;

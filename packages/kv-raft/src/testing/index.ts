@@ -1,4 +1,4 @@
-// A store for tests of other packages: a real member in the process of the test, and a client of it.
+// A store for the tests of other packages: a real in-process member, and a client connected to it.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { startEmbeddedStore } from '../embedded.js';
 
 export type TestStore = {
   readonly client: EtcdClient;
-  /** Nothing is left of its data. */
+  /** Stops the store and deletes its data. */
   close(): Promise<void>;
 };
 

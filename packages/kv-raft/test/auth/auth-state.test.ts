@@ -1,4 +1,4 @@
-// Users and roles as a member reads them from its store.
+// How a member reads users and roles from its store.
 import type { Entry } from '@corral/raft';
 import { Store } from '@corral/store';
 import { describe, expect, it } from 'vitest';

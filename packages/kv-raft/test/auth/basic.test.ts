@@ -1,4 +1,4 @@
-// The Authorization header, good and hostile.
+// Parsing of valid and malformed Authorization headers.
 import { describe, expect, it } from 'vitest';
 import { parseBasic } from '../../src/auth/basic.js';
 

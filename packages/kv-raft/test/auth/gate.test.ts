@@ -1,4 +1,4 @@
-// Decisions, and what changes under them.
+// Access decisions, including those made while users and roles change.
 import { describe, expect, it } from 'vitest';
 import { encodeRole, encodeUser } from '../../src/auth/auth-data.js';
 import { Gate } from '../../src/auth/gate.js';
@@ -16,7 +16,7 @@ function role(name: string, ...read: string[]): ReturnType<typeof setFile> {
   return setFile(`/2/roles/${name}`, encodeRole({ role: name, kv: { read, write: null } }));
 }
 
-/** Auth is on, bob may read /b*, guests may read /g. */
+/** Auth is enabled. User bob may read /b*, and guests may read /g. */
 function gate(): { gate: Gate; backend: AuthBackend; hasher: FakeHasher } {
   const backend = authBackend();
   const hasher = new FakeHasher();

@@ -1,4 +1,4 @@
-// bcrypt as every other bcrypt, and off the event loop.
+// The hasher is compatible with other bcrypt implementations and runs off the event loop.
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { BcryptHasher } from '../../src/auth/hasher.js';
 
@@ -21,7 +21,7 @@ describe('the hasher', () => {
     expect(await bcrypt.hashLike('pW', first)).not.toBe(first);
   });
 
-  // From the tests of jBCrypt, and from crypt(3) of libxcrypt.
+  // Test vectors from jBCrypt and from libxcrypt's crypt(3).
   it.each([
     ['a', '$2a$06$m0CrhHm10qJ3lXRY.5zDGO3rS2KdeeWLuGmsfGlMfOxih58VYVfxe'],
     ['abc', '$2a$06$If6bvum7DFjUnE9p2uDeDu0YHzrHM6tf.iqN8.yx.jNN1ILEf7h0i'],

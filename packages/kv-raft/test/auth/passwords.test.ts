@@ -1,4 +1,4 @@
-// Which passwords are asked of bcrypt, and what is remembered.
+// Which passwords are passed to bcrypt, and which results are cached.
 import { describe, expect, it } from 'vitest';
 import { Passwords } from '../../src/auth/passwords.js';
 import { FakeHasher, fakeHash } from '../support/fake-hasher.js';

@@ -1,4 +1,4 @@
-// Which keys a role reaches.
+// Which keys a role may access.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { rootRole } from '../../src/auth/auth-data.js';

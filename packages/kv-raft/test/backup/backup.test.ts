@@ -1,4 +1,4 @@
-// A copy of a member's directory: what is in it, whose it is, and that the source stays as it was.
+// Tests a backup's contents and IDs, and that the source directory is not modified.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { seededPrng } from '@corral/kit';
@@ -36,7 +36,7 @@ function backedUp(fs: DiskFs, more: Partial<BackupOptions> = {}): Promise<Backup
   });
 }
 
-/** Every file below a folder, with its bytes. */
+/** Returns the contents of every file in `dirs`, by path. */
 async function files(fs: DiskFs, ...folders: string[]): Promise<Record<string, string>> {
   const found: Record<string, string> = {};
   for (const folder of folders) {

@@ -1,4 +1,5 @@
-// The client of the discovery protocol: what it asks in which order, and what each answer means.
+// Tests the discovery client: the requests that it sends, their order, and how it handles each
+// response.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -33,7 +34,7 @@ const joinDiscovery = (given: DiscoveryOptions) =>
 
 type Seat = readonly [key: string, value: string];
 
-/** A token of `size`, and those who have registered under it. */
+/** Returns a request handler for a discovery token with the given size and registrations. */
 function token(size: string, ...seats: readonly Seat[]) {
   return (asked: string): FakeAnswer | undefined => {
     if (asked.includes('/_config/size')) {

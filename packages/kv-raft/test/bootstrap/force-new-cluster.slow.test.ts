@@ -1,4 +1,4 @@
-// --force-new-cluster: one member of three goes on alone with everything that it has.
+// Tests --force-new-cluster, with which one of three members continues alone with all of its data.
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { poll, seededPrng, systemClock } from '@corral/kit';

@@ -28,7 +28,7 @@ function config(initialCluster: string, ...words: readonly string[]): ServerConf
   return read.config;
 }
 
-/** A peer that lists itself as 18446744073709551615 and whatever else. */
+/** Starts a fake peer that lists the given members. IDs are sent as JSON numbers, which may exceed 2^53. */
 function peer(members: (url: string) => readonly object[]): Promise<FakeHttp> {
   const server = fakeHttp(() => ({
     headers: { 'X-Etcd-Cluster-Id': 'abc' },

@@ -1,4 +1,5 @@
-// Bootstrap by SRV records: who is who in them, and what is said when they do not fit.
+// Tests bootstrapping from SRV records: how records map to members, and the errors when they do not
+// match.
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { RecordingLog, freePorts, startDns } from '@corral/kit/testing';
@@ -154,7 +155,7 @@ describe('two lists of URLs', () => {
     [['http://ghost:1'], ['http://10.0.0.1:1'], false],
     [['http://ghost:1'], ['http://ghost:1'], true],
     [['http://n1.example.com:1'], [], false],
-    // Elsewhere it leads to another machine.
+    // On another machine, localhost is a different host.
     [['http://localhost:1'], ['http://127.0.0.1:1'], false],
     [['http://localhost:1'], ['http://localhost:1'], true],
   ])('%j and %j are the same: %s', async (a, b, wanted) => {

@@ -1,4 +1,4 @@
-// The YAML of `--config-file`: what etcd 3.6 takes is taken, and what it refuses is refused, with the reason.
+// Tests that `--config-file` accepts the same YAML as etcd 3.6, and rejects the rest with a reason.
 import { describe, expect, it } from 'vitest';
 import { readConfig } from '../../src/config/config.js';
 import { parseConfigText, readConfigFile } from '../../src/config/config-file.js';

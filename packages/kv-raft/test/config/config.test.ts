@@ -1,4 +1,5 @@
-// Flags and variables: each one of etcd 2.3.8 is honoured or refused, none is dropped in silence.
+// Tests that every flag and environment variable of etcd 2.3.8 is either honored or rejected, never
+// silently dropped.
 import { describe, expect, it } from 'vitest';
 import { readConfig } from '../../src/config/config.js';
 import type { ServerConfig } from '../../src/config/config.js';
@@ -20,7 +21,7 @@ function refusal(words: readonly string[], environment: Environment = {}): [numb
 
 const variable = (name: string): string => `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
 
-/** Flag, a value other than its default, and what it becomes. */
+/** Each row has a flag, a non-default value, and the resulting configuration. */
 const honoured: readonly (readonly [string, string, Partial<ServerConfig>])[] = [
   ['name', 'n1', { name: 'n1' }],
   ['data-dir', '/d', { dataDir: '/d' }],

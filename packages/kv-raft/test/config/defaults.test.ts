@@ -1,10 +1,10 @@
-// `etcd2 --enable-v3 --defaults=3.6` is what a default cluster runs: it has to be configured like `etcd`.
+// A default cluster runs `etcd2 --enable-v3 --defaults=3.6`, which must be configured like `etcd`.
 import { expect, it } from 'vitest';
 import { readConfig } from '../../src/config/config.js';
 import type { ServerConfig } from '../../src/config/config.js';
 import { etcd, etcd2 } from '../../src/config/flags.js';
 
-/** A cluster always names these. */
+/** The flags that a cluster always passes to its members. */
 const member = [
   '--name=a',
   '--listen-client-urls=http://127.0.0.1:2379',

@@ -1,5 +1,5 @@
-// The command line and the configuration file of `etcd`: each flag of etcd 3.4 to 3.6 is honoured, taken
-// with a note, or refused.
+// Tests the command line and configuration file of `etcd`. Every flag of etcd 3.4 to 3.6 is
+// honored, accepted with a notice, or rejected.
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { configFileOf } from '@corral/server-kit';
@@ -23,7 +23,7 @@ function refusal(words: readonly string[]): readonly [number, string] {
   return [read.code, read.stderr.split('\n')[0] ?? ''];
 }
 
-/** Flags, and what they become. */
+/** Each row has a flag and the resulting configuration. */
 const honoured: readonly (readonly [string, Partial<ServerConfig>])[] = [
   ['--enable-v2', { enableV2: true }],
   ['--log-level=warn', { logLevel: 'warn' }],
@@ -246,7 +246,7 @@ describe('a configuration file', () => {
     'enable-v2': true,
     'wal-dir': null,
     cors: '',
-    // Go writes durations so.
+    // Go serializes durations as nanoseconds.
     'grpc-keepalive-timeout': 3e9,
     'log-outputs': ['stdout', '/l'],
     'client-transport-security': { 'cert-file': '/c', 'key-file': '/k', 'client-cert-auth': true },

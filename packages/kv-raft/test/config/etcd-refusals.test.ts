@@ -1,4 +1,4 @@
-// Command lines that etcd 3.6 does not start with. Each is one that would do something else than it says.
+// Tests the command lines that etcd 3.6 rejects because they would not do what they appear to.
 import { describe, expect, it } from 'vitest';
 import { readConfig } from '../../src/config/config.js';
 import { etcd, etcd2 } from '../../src/config/flags.js';
@@ -41,7 +41,7 @@ describe('etcd', () => {
   it.each([
     [['--listen-peer-urls=http://localhost:2380,http://[::1]:2380,http://0.0.0.0:2381']],
     [['--listen-metrics-urls=https://127.0.0.1:2381', '--auto-tls']],
-    // Without TLS nobody agrees on a cipher.
+    // Without TLS, no cipher is negotiated.
     [[suites('TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384')]],
     [[...certificate, advertised, suites('TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256')]],
   ])('%j is taken', (words) => {

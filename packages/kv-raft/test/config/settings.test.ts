@@ -1,4 +1,4 @@
-// What a cluster is told of the settings that it gives to its stores.
+// Tests the validation of the settings that a cluster passes to its etcd members.
 import { describe, expect, it } from 'vitest';
 import { contradictionIn, judgeSetting, settingNamed } from '../../src/settings.js';
 
@@ -78,7 +78,7 @@ describe('settings together', () => {
       { ETCD_AUTO_COMPACTION_MODE: 'revision', ETCD_AUTO_COMPACTION_RETENTION: '5m' },
       '-auto-compaction-retention=5m is invalid: use a number of revisions',
     ],
-    // The addresses of a member are not judged: they are still to be filled in.
+    // A member’s addresses are not checked, because they are filled in later.
     [{ ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379', ETCD_MAX_TXN_OPS: '5' }, undefined],
   ])('%j: %s', (variables, why) => {
     expect(contradictionIn(new Map(Object.entries(variables)))).toBe(why);

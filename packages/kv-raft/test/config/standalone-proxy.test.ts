@@ -1,4 +1,4 @@
-// etcd-proxy stands in for `etcd2 --proxy on`, so their command lines must not drift apart.
+// etcd-proxy replaces `etcd2 --proxy on`, so their command lines must stay in sync.
 import { etcdProxy } from '@corral/proxy';
 import { expect, it } from 'vitest';
 import { etcd2 } from '../../src/config/flags.js';

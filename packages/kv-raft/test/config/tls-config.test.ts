@@ -1,4 +1,4 @@
-// The TLS flags: what they stand for, and which of them contradict each other.
+// Tests how the TLS flags are parsed, and which combinations conflict.
 import { describe, expect, it } from 'vitest';
 import type { TlsFileNames } from '@corral/kit';
 import { readConfig } from '../../src/config/config.js';

@@ -1,4 +1,4 @@
-// Checksums of what comes in pieces.
+// Tests incremental checksums.
 import { expect, it } from 'vitest';
 import { extendCrc } from '../../src/disk/checksum.js';
 

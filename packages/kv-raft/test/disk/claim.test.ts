@@ -1,4 +1,4 @@
-// Claims to a folder at the worst moments, and where the file system or the kernel lacks something.
+// Tests directory claims under races, and on file systems or kernels that lack a feature.
 import fs, { readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { silentLogger } from '@corral/kit';
@@ -42,7 +42,7 @@ describe('a process that only its touches show', () => {
     const next = await start(folder);
 
     await stopped.clock.advance(ms);
-    // It does not ask its clock, which may have stood still, too.
+    // `confirm` must not rely on the clock, which may have been paused too.
     expect(stopped.lost).toHaveLength(ms === 0 ? 0 : 1);
     expect(() => stopped.claim.confirm()).toThrow('another process took over the directory');
     await stopped.clock.advance(4_000);

@@ -1,4 +1,5 @@
-// Entries, requests and records as bytes: what goes in comes out, and rubbish is refused.
+// Tests that entries, requests and records round-trip through their encodings, and that invalid
+// bytes are rejected.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

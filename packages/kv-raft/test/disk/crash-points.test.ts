@@ -1,7 +1,7 @@
-// The machine stops at every single operation of a scripted run, in turn. Whatever was acknowledged
-// before must be there afterwards, nothing that was never asked for may be, and the member must be
-// able to go on. The script covers the beginning of a member, group commits, a conflict, new
-// segments, an own snapshot with its purge, a snapshot of the leader, and an orderly end.
+// Crashes the machine at each disk operation of a scripted run. After recovery, all acknowledged
+// writes must be present, nothing that was never requested may be, and the member must be able to
+// continue. The script covers creating a member, group commits, a log conflict, new segments, a
+// local snapshot with its purge, a snapshot from the leader, and a clean shutdown.
 import { seededPrng } from '@corral/kit';
 import type { HardState } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
@@ -14,7 +14,7 @@ import { create, open, save, snapshot, snapshotText } from '../support/members.j
 const few = { maxWals: 1, maxSnapshots: 2 };
 const long = 'x'.repeat(700);
 
-/** What a member may hold after a step, and what it must hold once the step was acknowledged. */
+/** The state that a member may have once a step is requested, and must have once it is acknowledged. */
 type Step = {
   readonly log: readonly string[];
   readonly hardState: HardState;
@@ -23,7 +23,7 @@ type Step = {
 
 type Run = { readonly asked: Step[]; acknowledged: number };
 
-/** Runs the script; every step is noted when it is asked for and when it is acknowledged. */
+/** Runs the script, recording each step when it is requested and when it is acknowledged. */
 async function script(disk: MemoryDisk, run: Run): Promise<void> {
   const log: string[] = texts(entries(1, 3, 1));
   let hardState = hard(1, 3);
@@ -84,7 +84,7 @@ async function script(disk: MemoryDisk, run: Run): Promise<void> {
   await storage.close();
 }
 
-/** The steps that `recovered` can be the outcome of. */
+/** Returns the 1-based numbers of the steps whose state matches `recovered`. */
 function matching(recovered: RecoveredState, run: Run): number[] {
   const got = texts(recovered.entries);
   const text = snapshotText(recovered);
@@ -103,7 +103,7 @@ async function operationsOfWholeRun(): Promise<number> {
   return disk.operations.length;
 }
 
-/** Stops at operation `operation`; gives what the script had come to. */
+/** Runs the script until the disk stops at `operation`, and returns the progress so far. */
 async function stopped(number: number): Promise<{ disk: MemoryDisk; run: Run }> {
   const disk = new MemoryDisk();
   const run: Run = { asked: [], acknowledged: 0 };

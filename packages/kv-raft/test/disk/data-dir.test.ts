@@ -1,4 +1,4 @@
-// A data directory on a real disk: what is refused, what is warned of, how a member begins.
+// Tests data directories: errors, warnings, and the creation of a new member.
 import fs, { chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
@@ -342,7 +342,7 @@ describe('a log folder of its own', () => {
     await expect(createMember(options(disk, { walDir }), member)).rejects.toThrow('EIO');
     disk.intercept = () => undefined;
     await disk.makeDirectory('/logs/lost+found');
-    // By now it begins behind a snapshot.
+    // This time, the member starts from a snapshot.
     const meta = { index: 7, term: 1, voters: ['a1'] };
     const later = { ...member, snapshot: { meta, chunks: [] }, entries: entries(8, 9, 1) };
 

@@ -1,4 +1,5 @@
-// The lock by process ids: whom it keeps out, and whom it does not wait for.
+// Tests the PID-based directory lock: when it excludes another process, and when a stale lock is
+// taken over.
 import fs, { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -7,7 +8,7 @@ import { systemError } from '../support/memory-disk.js';
 import { replace } from '../support/replace.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
-/** A process that lives longer than the test: the one that started this one. */
+/** The parent process, which outlives the test. */
 const other = process.ppid;
 const gone = 2 ** 22 + 1;
 const takeover = `${lockName}.takeover`;
@@ -16,7 +17,7 @@ function holder(folder: string): Record<string, unknown> {
   return JSON.parse(readFileSync(join(folder, lockName), 'utf8')) as Record<string, unknown>;
 }
 
-/** A lock as process `pid` leaves it, in a file of any name. */
+/** Writes the lock that process `pid` would leave to the file `name`. */
 function leave(folder: string, name: string, pid: number, change: object = {}): void {
   const elsewhere = temporaryFolder();
   lockDirectory(elsewhere, pid);

@@ -1,4 +1,4 @@
-// The file operations of a real disk.
+// Tests `realDiskFs` against a real disk.
 import fs, { readFileSync, readdirSync, readlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -7,7 +7,7 @@ import { replace } from '../support/replace.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
 const mebibyte = 1024 * 1024;
-/** It looks for the end of the content in pieces of this size. */
+/** `readFile` scans for the end of the content in chunks of this size. */
 const pieceBytes = 256 * 1024;
 
 it.each([

@@ -1,4 +1,4 @@
-// The snapshots that a member keeps, and the news that its storage tells.
+// Tests which snapshots `FileStorage` retains, and the events that it reports.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it, vi } from 'vitest';
 import { openMember } from '../../src/disk/data-dir.js';
@@ -27,7 +27,7 @@ it.each([
     await save(storage, [entries(1, 10, 1)], hard(1, 10));
     for (const index of [2, 4, 6]) await snapshot(storage, { index, term: 1 }, 'state');
     await disk.makeDirectory(`${snapFolder}/2.snap.broken`);
-    // Received: the first is outdated before it takes effect, the other one may still do so.
+    // Two received snapshots: 7 is superseded before it is installed, while 9 may still be installed.
     for (const index of [7, 9]) {
       await (await storage.createSnapshot({ index, term: 1, voters: ['a1'] })).finish();
     }

@@ -1,4 +1,4 @@
-// A member starts, or is refused, on a file system that has no room for one more file.
+// Tests locking a data directory on a file system that has no room for another file.
 import fs, {
   existsSync,
   mkdirSync,
@@ -19,7 +19,7 @@ import { options } from '../support/members.js';
 import { replace } from '../support/replace.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
-/** Until the test ends `dir` has room for so many files. */
+/** Limits `dir` to its current number of files until the test ends. The test can change the returned `filesMax`. */
 function limit(folder: string): { filesMax: number } {
   const disk = { filesMax: readdirSync(folder, { recursive: true }).length };
   const needFile = (): void => {
@@ -40,7 +40,7 @@ function limit(folder: string): { filesMax: number } {
 
 const sign = '.corral-lock.7.1.dead.beats';
 
-/** The files that a killed member leaves. */
+/** Creates a data directory with the files that a killed member leaves behind. */
 function killedMember(): string {
   const dataDir = temporaryFolder();
   mkdirSync(join(dataDir, 'member'));
@@ -51,9 +51,9 @@ function killedMember(): string {
 }
 
 type Start = {
-  /** How often it was said that the disk is full. */
+  /** How many "disk is full" warnings were logged. */
   readonly told: number;
-  /** Its rests of about a second. */
+  /** How many times the member slept for about a second before retrying. */
   readonly rests: number;
 };
 

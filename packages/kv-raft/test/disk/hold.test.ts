@@ -1,4 +1,5 @@
-// Who holds a data directory: one at a time, whatever became of the one before.
+// Tests that only one process at a time holds a data directory, whatever happened to the previous
+// holder.
 import fs, { readdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';

@@ -1,4 +1,4 @@
-// The segments of a log: what each begins with, and when one may go.
+// Tests WAL segments: what each one starts with, and when it can be purged.
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { parseSegmentName } from '../../src/disk/segment.js';
@@ -31,7 +31,7 @@ describe('a log in segments', () => {
     expect(recovered.entries.map(({ index }) => index)).toEqual(
       entries(1, 40, 1).map((e) => e.index),
     );
-    // Nothing but zeros stood behind the last record: there was nothing to clear.
+    // Only zeros followed the last record, so no torn tail was copied to a .broken file.
     const others = (await disk.list(walFolder)).filter((name) => !name.endsWith('.wal'));
     expect(others, 'the one after them').toEqual(['next.tmp']);
     expect(disk.bytes(`${walFolder}/${await lastIn(disk)}`)).toHaveLength(4096);
@@ -153,7 +153,7 @@ describe('a log in segments', () => {
 describe('a segment on a full disk', () => {
   const kibibyte = 1024;
 
-  /** Lets the next segment have so many bytes at the most. */
+  /** Makes writes to the next segment fail with ENOSPC beyond `freeBytes`. */
   function leave(disk: MemoryDisk, free: number): void {
     let written = 0;
     disk.failWith('ENOSPC', ({ kind, path, bytes = 0 }) => {

@@ -1,4 +1,4 @@
-// Blocks that replace each other, beside a plain list of entries.
+// Tests `LoggedEntries`, using a plain array of entries as the reference model.
 import { seededPrng } from '@corral/kit';
 import type { Entry } from '@corral/raft';
 import { expect, it } from 'vitest';
@@ -97,6 +97,6 @@ it('reads only the blocks that it needs, and knows them as those of their entrie
   const found = logged.after(3, { entriesMax: 0, bytesMax: 1e6 });
 
   expect(found).toEqual(entries(4, 6, 1));
-  // Their data are views into it, behind two heads.
+  // The entry's data is a view into the cached block, after the block and entry headers (25 bytes).
   expect(encodeEntries(found).byteOffset + 25).toBe(found[0]?.data.byteOffset);
 });

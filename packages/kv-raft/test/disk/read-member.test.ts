@@ -1,4 +1,4 @@
-// The data of a member that may run, as others read them.
+// Tests reading the data directory of a member that may be running.
 import { silentLogger } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { readMember } from '../../src/disk/read-member.js';

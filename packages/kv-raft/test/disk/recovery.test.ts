@@ -1,4 +1,4 @@
-// What the recovery makes of damaged files: a torn tail is cleared, everything else is refused.
+// Tests recovery from damaged files. A torn tail is cleared, and any other corruption is rejected.
 import { crc32 } from 'node:zlib';
 import { RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
@@ -19,7 +19,10 @@ import {
 } from '../support/members.js';
 import { lastIn, recordsIn, roomIn, segments } from '../support/segments.js';
 
-/** A log of five acknowledged batches in one segment; `unclean`: the last one is the newest record. */
+/**
+ * Creates a log of five acknowledged batches in one segment. An `unclean` log has no closing record
+ * after the last batch.
+ */
 async function smallLog(end: 'clean' | 'unclean' = 'clean'): Promise<MemoryDisk> {
   const { disk, storage } = await openNew({ entries: entries(1, 2, 1), hardState: hard(1, 2) });
   for (let i = 3; i <= 6; i += 1) await save(storage, [[entry(i, 1)]], hard(1, i - 1));
@@ -27,7 +30,7 @@ async function smallLog(end: 'clean' | 'unclean' = 'clean'): Promise<MemoryDisk>
   return disk.crash({ kind: 'process' });
 }
 
-/** A log in several segments. */
+/** Creates a log that spans several segments. */
 async function longLog(text = 'x'): Promise<MemoryDisk> {
   const { disk, storage } = await openNew();
   for (let i = 1; i <= 24; i += 1) await save(storage, [[entry(i, 1, text.repeat(500))]], hard(1));
@@ -54,11 +57,11 @@ describe('a torn tail', () => {
     const { offset = 0, end = 0, path = '' } = last ?? {};
     const tried: number[] = [];
 
-    // Every byte at which a write can have ended.
+    // Try every offset at which the write could have stopped.
     for (let cut = offset + 1; cut < end; cut += 1) {
       const torn = disk.crash({ kind: 'process' });
       const bytes = Buffer.from(whole).fill(0, cut);
-      // Zeros that the record itself ends with make no difference: then it is whole.
+      // If the record itself ends in zeros, it is still complete.
       if (bytes.equals(whole)) continue;
       torn.overwrite(path, bytes);
       const { recovered } = await open(torn);
@@ -80,7 +83,7 @@ describe('a torn tail', () => {
     const firstSector = Math.floor(offset / sectorBytes);
     const sectors = Math.ceil(end / sectorBytes) - firstSector;
 
-    // All subsets of sectors but the whole.
+    // Try every proper subset of the record's sectors.
     for (let arrived = 0; arrived < 2 ** sectors - 1; arrived += 1) {
       const bytes = Buffer.from(before);
       for (let i = 0; i < sectors; i += 1) {
@@ -357,7 +360,7 @@ describe('damage', () => {
     const [, second, third] = records;
     const path = `${walFolder}/${name}`;
     const bytes = disk.bytes(path);
-    // The second record is cut out: what follows moves to its place.
+    // Remove the second record, and shift the later ones into its place.
     const shorter = Buffer.concat([
       bytes.subarray(0, second?.offset),
       bytes.subarray(third?.offset),
@@ -531,7 +534,7 @@ describe('snapshots at the start', () => {
   });
 
   describe('far behind the beginning of the log', () => {
-    /** The newest stands for all entries up to `index`. */
+    /** Creates a long log whose newest snapshot covers the entries up to `index`. */
     async function long(index: number): Promise<MemoryDisk> {
       const { disk, storage } = await openNew({}, { maxWals: 1 });
       for (let i = 1; i <= 60; i += 1) {

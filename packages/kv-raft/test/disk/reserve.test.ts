@@ -1,4 +1,4 @@
-// The space that a member keeps for a full disk.
+// Tests the disk space that a member reserves for a full disk.
 import { expect, it } from 'vitest';
 import { Reserve } from '../../src/disk/reserve.js';
 import { MemoryDisk } from '../support/memory-disk.js';

@@ -1,4 +1,4 @@
-// When a full disk counts as one with space again.
+// Tests when a full disk counts as having space again.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { Reserve } from '../../src/disk/reserve.js';

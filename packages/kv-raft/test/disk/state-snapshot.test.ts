@@ -1,4 +1,4 @@
-// The replicated state as chunks: the sections of its machines, and what cannot be read.
+// Tests how the replicated state is split into chunks and sections, and which snapshots are unreadable.
 import type { SnapshotInProgress } from '@corral/store';
 import { describe, expect, it, vi } from 'vitest';
 import { StateReader, beginStateSnapshot, hasSections } from '../../src/disk/state-snapshot.js';
@@ -61,7 +61,7 @@ describe('a snapshot of the state', () => {
     const [v2 = machine(), ...others] = sources;
     const more = others.map((source) => ({ tag: 'v3', source }) as const);
     const snapshot = beginStateSnapshot(state, v2, more);
-    // The head, the end of v2, the name of the next machine, and its chunk.
+    // Read the header, the end of the v2 section, the next section's tag, and its chunk.
     for (let i = 0; i < 4; i += 1) snapshot.next(100);
 
     snapshot.cancel();

@@ -1,4 +1,4 @@
-// What every storage owes its host, whether it is files or memory.
+// Contract tests for every `Storage` implementation, whether on disk or in memory.
 import type { Entry, HardState } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import type { RecoveredState, Storage } from '../../src/disk/storage.js';
@@ -6,7 +6,7 @@ import { entries, hard, texts } from '../support/entries.js';
 
 export type ContractStorage = {
   readonly storage: Storage;
-  /** The next life: what was durable when it ends. */
+  /** Simulates a restart, and returns the state that was durable. */
   readonly again: () => Promise<{ readonly recovered: RecoveredState; readonly storage: Storage }>;
 };
 

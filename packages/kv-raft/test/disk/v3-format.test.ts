@@ -1,5 +1,5 @@
-// The log says by its format which version it needs: one with the v3 API, or one that knows learners, from
-// the first such data on.
+// Tests the log's format level, which rises with the first v3 data or the first learner, so that
+// older versions reject the log.
 import type { Entry } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { Applier } from '../../src/member/applier.js';
@@ -18,7 +18,7 @@ function addEntry(index: number): Entry {
   return { index, term: 1, kind: 'command', data, change: undefined };
 }
 
-/** The format of each segment, oldest first. */
+/** Returns the format of each segment, oldest first. */
 async function formats(disk: MemoryDisk): Promise<readonly number[]> {
   const folder = `${options(disk).dataDir}/member/wal`;
   const names = (await disk.list(folder)).filter((name) => name.endsWith('.wal')).sort();

@@ -140,7 +140,7 @@ describe('the log', () => {
         code: 'E_STORAGE_FAILED',
       });
 
-      // The next one sees the bytes in the system's cache.
+      // The next process sees the bytes in the page cache.
       const next = disk.crash({ kind: 'process' });
       const second = await open(next);
       const { offset = 0, end = 0 } = recordsIn(next, await lastIn(next)).at(-1) ?? {};

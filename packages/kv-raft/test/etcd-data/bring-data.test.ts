@@ -1,5 +1,5 @@
-// Data that people bring: told in figures, the same for the new cluster, from wherever they were saved, and never
-// changed. What cannot be read is said with the place that the user named.
+// Tests importing data from each supported kind of source: the summary is correct, the copy has the
+// same data, and the source is unchanged. Errors must mention the path that the user gave.
 import {
   cpSync,
   mkdirSync,
@@ -27,7 +27,7 @@ function member(release = '3.5'): { readonly dataDir: string; readonly revision:
   return { dataDir, revision: layRecorded(release, dataDir).revision };
 }
 
-/** As `etcdctl snapshot save` writes it, but for the hash. */
+/** Returns a database as `etcdctl snapshot save` writes it, but without the hash. */
 function snapshot(): Buffer {
   return readFileSync(join(member().dataDir, 'member/snap/db'));
 }

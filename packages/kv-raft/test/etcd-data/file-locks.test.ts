@@ -1,4 +1,4 @@
-// Whether Linux lists a lock on a file, by what it says in /proc.
+// Tests finding a file's lock in the contents of /proc.
 import { describe, expect, it } from 'vitest';
 import { listsLock } from '../../src/etcd-data/file-locks.js';
 
@@ -17,7 +17,7 @@ describe('a lock', () => {
   it.each([
     ['on a plain file system', { dev: 0x811, fdinfo: fdinfo(22), locks: lock('08:11') }, true],
     ['in a subvolume of btrfs', { dev: 42, fdinfo: fdinfo(69), locks: lock('00:28') }, true],
-    // As in a chroot.
+    // This happens in a chroot.
     ['where the mount is not seen', { dev: 0x811, fdinfo: fdinfo(7), locks: lock('08:11') }, true],
     ['on another device', { dev: 42, fdinfo: fdinfo(69), locks: lock('08:11') }, false],
   ])('%s is found (%#)', (_where, told, found) => {

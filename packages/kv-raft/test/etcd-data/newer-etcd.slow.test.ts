@@ -1,5 +1,6 @@
-// Data folders that etcd 3.5 and later have just written, where CORRAL_TEST_ETCDS names such programs, with colons
-// between them. UPDATE_GOLDENS=1 records the folders for newer-etcd.test.ts; oxfmt lays them out.
+// Tests data directories freshly written by etcd 3.5 and later. CORRAL_TEST_ETCDS is a
+// colon-separated list of the etcd binaries to use. UPDATE_GOLDENS=1 records the directories for
+// newer-etcd.test.ts, and oxfmt then formats them.
 import { join } from 'node:path';
 import { silentLogger, systemClock } from '@corral/kit';
 import { tellNotTested } from '@corral/kit/testing';
@@ -42,7 +43,7 @@ describe.runIf(etcdFound || programs.length > 0)('data that were written here', 
         found.push(await servedV3(url));
       });
     await serve();
-    // Once more on what that etcd has made of it.
+    // Start etcd again, on the files that its first run left.
     await serve();
 
     expect(found).toEqual([served, served]);

@@ -1,4 +1,4 @@
-// The data folders of etcd 3.5 and later that newer-etcd.slow.test.ts has recorded.
+// Tests the data directories of etcd 3.5 and later that newer-etcd.slow.test.ts recorded.
 import { readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { silentLogger, systemClock } from '@corral/kit';
@@ -21,7 +21,10 @@ it.each(recordedReleases)(
   },
 );
 
-/** As etcd 3.8 leaves it in time: no .snap file, and the start of the log is purged. */
+/**
+ * Creates a data directory as etcd 3.8 eventually leaves it, with no .snap files and the start of
+ * the log purged.
+ */
 function withoutSnapFiles(clusterVersion: string): string {
   const dataDir = temporaryFolder();
   layRecorded('3.6', dataDir);

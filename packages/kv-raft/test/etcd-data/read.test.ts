@@ -1,4 +1,5 @@
-// What is read from the files of a real etcd: the forms of 2.3 and 3.4, its rules, and damage.
+// Tests reading the files of a real etcd: the 2.3 and 3.4 formats, etcd's rules for applying
+// entries, and corruption.
 import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseFile, rangeRequest } from '@corral/etcd3';
@@ -41,7 +42,7 @@ async function read(writer: EtcdLogWriter, snapshots = {}): Promise<EtcdData> {
   return readEtcdData({ dataDir }, new RecordingLog());
 }
 
-/** The file that etcd 3 has beside the log of a new member. */
+/** Returns the database file that a new etcd 3 member has. */
 function emptyDatabase(): Buffer {
   const progress = { compactRevision: 0, appliedIndex: 0, appliedTerm: 0 };
   return Buffer.concat([
@@ -64,7 +65,7 @@ const emptyFolder = {
   Children: {},
 };
 
-/** Keys below "/1" with value, created and modified index. */
+/** Lists the keys under "/1" with their values, created indexes and modified indexes. */
 function keys({ state }: EtcdData): readonly string[] {
   const found = state.store.get('/1', { recursive: true, sorted: true });
   const walk = (nodes: readonly NonNullable<typeof root>[]): string[] =>
@@ -100,7 +101,7 @@ describe.each([2, 3] as const)('the log of etcd %s', (version) => {
     writer.entries([
       { data: v2Request({ method: 'POST', path: '/1/queue', value: 'job' }) },
       { data: v2Request({ method: 'QGET', path: '/1/queue' }) },
-      // As etcd 3 wraps it.
+      // A v2 request in etcd 3's wrapper.
       { data: message({ 1: 7, 2: v2Request({ method: 'PUT', path: '/1/w', value: 'w' }) }) },
       { data: message({ 100: message({ 1: 7 }), 4: message({ 1: 'v3', 2: 'x' }) }) },
       put('soon', 's', { expiration: 5_000 }),

@@ -1,5 +1,5 @@
-// Data directories that a real etcd 3.4 has just written. UPDATE_GOLDENS=1 makes the fixture of it anew
-// that stands in for one where etcd is missing.
+// Tests data directories freshly written by a real etcd 3.4. UPDATE_GOLDENS=1 regenerates the
+// fixture that other tests use when etcd is not installed.
 import { execFile } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,10 +21,13 @@ import { cleanEnvironment, etcdFound, etcdctlFound, startEtcd } from '../support
 const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
 const randomRequests = 600;
 
-/** Its database gets nothing by itself. */
+/** Keeps etcd from committing to its database on its own during the test. */
 const commitsLate = ['--backend-batch-interval', '1h'];
 
-/** Bytes that are not UTF-8 are U+FFFD here, and so come elsewhere in a sorted listing. */
+/**
+ * Normalizes the order of nodes. Corral replaces invalid UTF-8 with U+FFFD, which changes their
+ * position in a sorted listing.
+ */
 function byText(tree: V2Node): unknown {
   return JSON.parse(JSON.stringify(tree), (name, value: unknown) => {
     return name === 'nodes' && Array.isArray(value)
@@ -33,7 +36,7 @@ function byText(tree: V2Node): unknown {
   });
 }
 
-// Side by side: most of them wait for a key to expire.
+// The tests run concurrently, because most of them wait for a key to expire.
 describe.runIf(etcdFound)('a real etcd 3.4', { concurrent: true }, () => {
   it.each([
     ['SIGKILL', 'its log', 1, []],
@@ -93,7 +96,7 @@ describe.runIf(etcdFound)('a real etcd 3.4', { concurrent: true }, () => {
       expect(byText(after.tree)).toEqual(byText(before.tree));
       expect(state.store.index).toBe(before.index);
     },
-    // 600 requests, one after the other: on a busy machine they take more than a minute.
+    // 600 sequential requests can take more than a minute on a busy machine.
     180_000,
   );
 
@@ -119,7 +122,7 @@ describe.runIf(etcdFound)('a real etcd 3.4', { concurrent: true }, () => {
     expect(log.lines.filter(({ message }) => message.startsWith(text))).toHaveLength(count && 1);
   });
 
-  // After SIGKILL what is behind the compaction is in the log alone.
+  // After SIGKILL, the writes that follow the compaction are only in the log.
   it.each(['SIGTERM', 'SIGKILL'] as const)(
     'that ended by %s has its keys of the v3 API taken over, with leases, users and history',
     async (signal) => {

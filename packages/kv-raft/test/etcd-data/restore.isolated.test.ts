@@ -1,4 +1,5 @@
-// Two restores into one folder, the other of which is quicker while this one reads the snapshot.
+// Tests two concurrent restores into one directory, where the other restore gets there first while
+// this one is reading the snapshot.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';

@@ -1,4 +1,5 @@
-// A start on the data directory of a real etcd: what is begun beside it, and what is asked before.
+// Tests starting on the data directory of a real etcd: the import into a sibling directory, and the
+// checks that precede it.
 import {
   existsSync,
   readFileSync,
@@ -26,7 +27,7 @@ import { temporaryFolder } from '../support/temporary-folder.js';
 
 const stop = { graceMs: 0 };
 
-/** The directory of one of `count` members, each with a name and an address. */
+/** Writes the data directory of one member of a cluster of `count`, each with a name and a peer URL. */
 function layMember(dataDir: string, count: number): void {
   const writer = new EtcdLogWriter({ memberId: 1n, version: 3 });
   const ids = Array.from({ length: count }, (_, i) => BigInt(i + 1));
@@ -57,7 +58,7 @@ describe('the data of a real etcd 3.4', () => {
     const kept = await get(second.clientUrls[0]!, '/v2/keys/new');
     await second.stop(stop);
     const untouched = checksums(dataDir);
-    // Who tidies up does not begin anew.
+    // Deleting the original directory must not cause a fresh start.
     rmSync(dataDir, { recursive: true });
     const third = await startOn(dataDir, [], log);
     await third.stop(stop);
@@ -92,7 +93,7 @@ describe('the data of a real etcd 3.4', () => {
     layMember(dataDir, 1);
     await (await startOn(dataDir)).stop(stop);
     const writer = new EtcdLogWriter({ memberId: 1n, version: 3 });
-    // Its leader sent a snapshot of everything before.
+    // The leader sent a snapshot that covers all earlier entries.
     writer.goBackTo(10);
     writer.entries([{ data: v2Request({ method: 'PUT', path: '/1/a', value: 'later' }) }]);
     writer.cut();
@@ -147,7 +148,8 @@ describe('the data of a real etcd 3.4', () => {
     const words = ['--wal-dir', walDir];
     const first = await startOn(dataDir, words);
     await first.stop(stop);
-    // As a kill leaves it before the last step: the log is there, the member has no name yet.
+    // Simulate a kill just before the last step: the log exists, but member.tmp has not been
+    // renamed yet.
     const [member, log] = [join(`${dataDir}.corral`, 'member'), `${walDir}.corral`];
     renameSync(member, `${member}.tmp`);
     rmSync(log, { recursive: true });

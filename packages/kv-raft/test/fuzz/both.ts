@@ -1,4 +1,4 @@
-// Sends the same request to two servers and tells where they do not agree.
+// Sends the same request to two servers and reports where their responses differ.
 import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import type { Asked } from '../support/exchange.js';
@@ -7,14 +7,14 @@ export type Reply = {
   readonly status: number;
   readonly index: string | undefined;
   readonly type: string | undefined;
-  /** Undefined for a watch: only its head is read. */
+  /** Undefined for a watch, of which only the head is read. */
   readonly body: string | undefined;
 };
 
-/** Longer than any answer takes that is not a watch. */
+/** Longer than any response takes, except a watch. */
 const answerMs = 30_000;
 
-/** One connection to a server, used again and again. */
+/** A single keep-alive connection to a server. */
 export class Connection implements Disposable {
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
   readonly #url: URL;
@@ -64,7 +64,7 @@ export class Connection implements Disposable {
   }
 }
 
-/** Undefined when they agree. */
+/** Returns undefined if the responses are equivalent. */
 export function disagreement(asked: Asked, ours: Reply, theirs: Reply): string | undefined {
   const [left = '', right = ''] = [ours, theirs].map((reply) =>
     JSON.stringify(comparable(asked, reply)),
@@ -78,7 +78,10 @@ export function disagreement(asked: Asked, ours: Reply, theirs: Reply): string |
   return `${asked.method} ${asked.path} ${sent}${body}\n  ours: ${part(left)}\n  etcd: ${part(right)}`;
 }
 
-/** Of the API of keys all that can be foretold; of other paths the status and the type. */
+/**
+ * For /v2/keys, compares everything that is deterministic. For other paths, compares at most the
+ * status and content type.
+ */
 function comparable(asked: Asked, { status, index, type, body }: Reply): unknown {
   if (!asked.path.startsWith('/v2/keys')) {
     const isOwn = /^\/(metrics|debug|health)/.test(asked.path);
@@ -88,7 +91,7 @@ function comparable(asked: Asked, { status, index, type, body }: Reply): unknown
   return { status, index, type, body: masked.includes('"nodes":') ? unordered(masked) : masked };
 }
 
-/** Without "sorted" etcd lists in the order of its hashes. */
+/** Without `sorted`, etcd lists nodes in hash order. */
 function unordered(listing: string): unknown {
   return JSON.parse(listing, (name, value: unknown) => {
     return name === 'nodes' && Array.isArray(value)
@@ -100,7 +103,7 @@ function unordered(listing: string): unknown {
 function withoutTimes(body: string): string {
   return (
     body
-      // In a redirect: ours has read bytes that are not UTF-8 as text.
+      // In a redirect, Corral has decoded invalid UTF-8 to U+FFFD.
       .replaceAll('%EF%BF%BD', '%FF')
       .replace(/"expiration":"[^"]*"/g, '"expiration":"*"')
       .replace(/"ttl":-?\d+/g, '"ttl":"*"')

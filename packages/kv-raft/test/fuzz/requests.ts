@@ -1,7 +1,7 @@
-// Random requests that both servers are to take alike, with every method, path, parameter, encoding, size
-// and header, mostly close to sense. Left out is where ours is meant to differ (";" between pairs,
-// a ttl beyond 64 bits, two names that differ in bytes that are not UTF-8), what changes members,
-// and what depends on time (a ttl that runs out during the run).
+// Generates random, mostly plausible requests that Corral and etcd should handle identically,
+// varying the method, path, parameters, encoding, size and headers. It avoids intended differences
+// (";" between pairs, a TTL beyond 64 bits, names that differ only in invalid UTF-8), membership
+// changes, and TTLs that would expire during the run.
 import type { Prng } from '@corral/kit';
 import type { Asked } from '../support/exchange.js';
 import { formType } from '../support/exchange.js';
@@ -123,7 +123,10 @@ const headers: readonly (readonly [string, string])[] = [
   ['X-Long', 'x'.repeat(60_000)],
 ];
 
-/** What empties the store of what random requests have left, given the keys that it shows. */
+/**
+ * Returns the requests that delete everything that random requests may have created. `listedKeys`
+ * are the keys that the store lists.
+ */
 export function sweep(shown: readonly string[]): readonly Asked[] {
   const paths = [...names.slice().sort(), ...shown.filter((key) => /^\/\d+$/.test(key)).sort()];
   return paths.map((name) => ({
@@ -132,7 +135,7 @@ export function sweep(shown: readonly string[]): readonly Asked[] {
   }));
 }
 
-/** `index` is a store index that may be worth comparing with. */
+/** `index` is a recent store index, for use in conditions. */
 export function randomRequest(prng: Prng, index: number): Asked {
   const method = prng.below(25) === 0 ? pick(prng, rareMethods) : pick(prng, methods);
   const query = prng.below(3) === 0 ? '' : `?${randomPairs(prng, index)}`;
@@ -164,7 +167,7 @@ function randomPairs(prng: Prng, index: number): string {
     const name = pick(prng, prng.below(3) === 0 ? ['value', 'recursive', 'dir'] : parameterNames);
     if (name === 'prevIndex' && prng.below(3) === 0) return `prevIndex=${index - prng.below(5)}`;
     const values = Object.hasOwn(parameters, name) ? (parameters[name] ?? []) : ['x'];
-    // The first two of each are what makes sense.
+    // The first two values of each parameter are the plausible ones.
     const value = pick(prng, prng.below(4) === 0 ? values : values.slice(0, 2));
     return prng.below(50) === 0 ? name : `${name}=${value}`;
   });

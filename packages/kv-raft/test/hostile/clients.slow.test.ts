@@ -1,6 +1,6 @@
-// Clients by the thousand that mean no good, against a cluster of three processes: others are served,
-// memory has an end, and no leader is lost. HOSTILE_CLIENTS sets how many; the default is for every
-// day, and what descriptors allow is the most.
+// Thousands of hostile clients against a cluster of three processes. Other clients must still be
+// served, memory must stay bounded, and the leader must not change. HOSTILE_CLIENTS sets their
+// number, up to the file descriptor limit. The default suits routine runs.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
@@ -14,11 +14,11 @@ const descriptors = (await processFigures()).get('process_max_fds') ?? Infinity;
 const clients = Math.min(asked, descriptors - 500);
 
 console.log(`hostile clients: ${clients} (HOSTILE_CLIENTS; ${descriptors} descriptors)`);
-// A machine that is busy otherwise may keep a leader waiting for a second: that is not these clients' doing.
+// Long timeouts, because a busy machine may stall the leader for a second regardless of these clients.
 const patient = ['-heartbeat-interval', '500', '-election-timeout', '10000'];
 const { plan } = sharedCluster(...patient);
 
-/** Connects to the members in turn and sends `text`. */
+/** Opens `count` connections, round-robin across the members, and sends `text` on each. */
 async function dialMany(count: number, text: string): Promise<readonly Socket[]> {
   const sockets: Socket[] = [];
   onTestFinished(() => {
@@ -38,7 +38,7 @@ async function dialMany(count: number, text: string): Promise<readonly Socket[]>
   return sockets;
 }
 
-/** A figure of every member's /metrics. */
+/** Returns one metric's value from each member. */
 function figures(name: string): Promise<readonly number[]> {
   const pattern = new RegExp(`^${name} (\\S+)$`, 'm');
   return Promise.all(
@@ -46,7 +46,7 @@ function figures(name: string): Promise<readonly number[]> {
   );
 }
 
-/** Every member takes `count` writes. */
+/** Sends `count` writes to each member. */
 async function writeEverywhere(count: number): Promise<void> {
   for (let i = 0; i < count * plan.length; i += 1) {
     const answer = await form(plan[i % plan.length]!.url, 'PUT', '/v2/keys/other', `value=${i}`);
@@ -96,7 +96,7 @@ describe('others are served, and the leader stays, beside', () => {
     await poll(() => (told === clients ? true : undefined), { ...wait, what: 'the event' });
     const large = `value=${'x'.repeat(1024 * 1024)}`;
     for (let i = 0; i < 16; i += 1) await form(plan[0]!.url, 'PUT', '/v2/keys/big', large);
-    // Who does not read is hung up on, and can come back by index.
+    // Clients that do not read are disconnected, and can resume by index.
     await poll(() => isThere(0), { ...wait, what: 'the end of those who do not read' });
     await writeEverywhere(5);
 

@@ -1,4 +1,4 @@
-// Guesses at passwords without end, with the real bcrypt: a client with the right one gets in.
+// Password-guessing floods against the real bcrypt. A client with the right password must still get in.
 import { once } from 'node:events';
 import { Agent, request as httpRequest } from 'node:http';
 import { connect } from 'node:net';

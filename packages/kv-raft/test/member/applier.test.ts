@@ -248,7 +248,8 @@ describe('the state of both APIs', () => {
     const all = [setEntry(1, 'a', 'x').data, v3Entry(1, add(1)).data, unknown, bad];
 
     expect(all.map((data) => applier.accepts(data))).toEqual([true, true, false, false]);
-    // The gate refuses them, with its reason.
+    // A v2-only member accepts v3 commands here, so that the feature gate can reject them with a
+    // reason.
     expect(all.map((data) => old.accepts(data))).toEqual([true, true, true, false]);
     expect(() => old.apply(v3Entry(1, add(1)))).toThrow('entry 1 contains v3 data');
   });
@@ -361,7 +362,7 @@ describe('what a snapshot says of the log', () => {
   });
 });
 
-/** That of some other member. */
+/** Returns a snapshot at `index`, taken from a separate applier. */
 function snapshotAt(index: number): Uint8Array[] {
   const { applier } = make();
   for (let i = 1; i <= index; i += 1) applier.apply(setEntry(i, 'a', 'x'));

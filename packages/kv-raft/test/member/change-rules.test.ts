@@ -1,10 +1,14 @@
-// Which changes of members are refused, and why, by who has started, votes and is connected.
+// Tests which membership changes are rejected, depending on which members have started, vote and
+// are connected.
 import { describe, expect, it } from 'vitest';
 import type { Member } from '../../src/member/backend.js';
 import { whyNot, whyNotReady, whyUnhealthy, whyUnsafe } from '../../src/member/change-rules.js';
 import type { ChangeKind, KnownMembers, WantedChange } from '../../src/member/change-rules.js';
 
-/** Ids; "?" behind one that has not started, "~" before a learner. */
+/**
+ * Parses a list of member IDs. A "?" suffix marks a member that has not started, and a "~" prefix
+ * marks a learner.
+ */
 function members(text: string): KnownMembers {
   const list = text.split(' ').map((word): Member => {
     const id = word.replace(/[?~]/g, '');
@@ -109,7 +113,7 @@ describe('enough members must have started', () => {
 });
 
 describe('enough members must be connected for five seconds', () => {
-  // The others that have a number; a1 is asked.
+  // a1 receives the request. The last column is the uptime of each connected peer, in ms.
   it.each<readonly [...Row, Readonly<Record<string, number>>]>([
     ['a1', 'add', 'd4', undefined, {}],
     ['a1 b2', 'add', 'd4', undefined, { b2: 5_001 }],

@@ -1,4 +1,4 @@
-// Reads of the v3 API in the way of etcd: one question at a time, and each outcome for those whom it concerns.
+// Tests v3 reads in the `etcd` failover mode, where only one ReadIndex request is in flight at a time.
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { EtcdReads } from '../../src/member/etcd-reads.js';
@@ -8,7 +8,7 @@ const ok = 'ok';
 
 class Reader {
   readonly clock = new ManualClock();
-  /** Each time that a question was asked: its number. */
+  /** The round of each ReadIndex request sent, including retries. */
   readonly asked: number[] = [];
   readonly outcomes: string[] = [];
   readonly metrics = new MemberMetrics();
@@ -23,7 +23,7 @@ class Reader {
     metrics: this.metrics,
   });
 
-  /** Reads that come together. */
+  /** Starts reads that arrive together. */
   read(...names: string[]): void {
     for (const name of names) {
       void this.reads.wait().then((outcome) => {
@@ -33,13 +33,13 @@ class Reader {
     this.reads.flush();
   }
 
-  /** Questions that failed, and those that were slow. */
+  /** The values of the `readsFailed` and `readsSlow` metrics. */
   get counted(): readonly (string | undefined)[] {
     const { readsFailed, readsSlow } = this.metrics;
     return [readsFailed, readsSlow].map((one) => one.render().at(-1)?.split(' ')[1]);
   }
 
-  /** The outcomes since the last look. */
+  /** Returns the outcomes since the last call. */
   async told(): Promise<readonly string[]> {
     await this.clock.advance(0);
     return this.outcomes.splice(0);
@@ -121,7 +121,7 @@ describe('reads', () => {
     expect([await reader.told(), reader.asked]).toEqual([['d ok'], [1, 2, 3]]);
     expect(reader.counted).toEqual(['2', '0']);
 
-    // Its question was asked twice.
+    // A duplicate response counts as a slow read.
     reader.reads.confirm(3, 1);
     expect(reader.counted).toEqual(['2', '1']);
   });

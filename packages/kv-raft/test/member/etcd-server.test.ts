@@ -1,5 +1,5 @@
-// Whole members on a manual clock: when a write counts, what a lost leader or a slow disk does to
-// it, reads, snapshots, and the end.
+// Tests complete members on a manual clock: when writes are acknowledged, leader loss, slow disks,
+// reads, snapshots and shutdown.
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Message } from '@corral/raft';
 import { Applier } from '../../src/member/applier.js';
@@ -12,12 +12,11 @@ import { MemoryStorage } from '../support/memory-storage.js';
 import { TestCluster, cluster, namesPublished, tickMs, turns } from '../support/test-cluster.js';
 import type { TestMember } from '../support/test-cluster.js';
 
-/** Whom a member follows. */
 function leads(member: TestMember): string | undefined {
   return member.server.backend.raft.leaderId;
 }
 
-/** Whether a promise has settled by now. */
+/** Whether `promise` has resolved after the event loop has run. */
 async function settled(promise: Promise<unknown>): Promise<boolean> {
   let done = false;
   void promise.then(() => (done = true));
@@ -114,7 +113,7 @@ describe('a write', () => {
       refresh: false,
       unique: true,
     } as const;
-    // The leader takes the command, but the follower hears nothing of it and asks again.
+    // The leader appends the command, but the follower does not find out, and resends it.
     three.network.drops = (message, _from, to) => message.kind === 'append' && to === follower.id;
     const asked = follower.server.backend.write(command);
     await turns();
@@ -495,7 +494,7 @@ describe('snapshots', () => {
 
     member.server.onSnapshot('b2', await snapshotAt(10));
     await turns();
-    // Committed, but it waits for the first snapshot, and the second one covers it.
+    // This entry is committed, but waits for the first snapshot. The second snapshot then covers it.
     appendBehind(10);
     await turns();
     member.server.onSnapshot('b2', await snapshotAt(20));

@@ -1,5 +1,6 @@
-// The loss of a leader in the way of etcd: what was on its way to it has no answer, and nobody hurries. At the end,
-// what the quick way tells clients when it has tried in vain.
+// Tests both failover policies. In `etcd` mode, requests sent to a lost leader get no response, and
+// elections wait for their timeout. The tests of `quick` mode cover its retries, and the errors
+// that it reports on timeout.
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import type { RequestFailure } from '../../src/member/backend.js';
@@ -31,7 +32,7 @@ function failed(failure: RequestFailure): unknown {
   return { ok: false, failure };
 }
 
-/** The outcome, and the milliseconds until it came. */
+/** Returns the result of `promise`, and the simulated milliseconds that it took. */
 async function timed<T>(all: TestCluster, promise: Promise<T>): Promise<readonly [T, number]> {
   const from = all.clock.now();
   return [await all.outcome(promise), all.clock.now() - from];
@@ -40,7 +41,7 @@ async function timed<T>(all: TestCluster, promise: Promise<T>): Promise<readonly
 describe('a write', () => {
   it('that the lost leader has, or was to get, is lost: only the next leader names the reason', async () => {
     const { all, leader, followers } = await started();
-    // The leader is still there, and hears nothing any more.
+    // The leader is still up, but receives no more proposals.
     all.network.drops = (message) => message.kind === 'propose';
     const asked = followers.map((member) => all.write(member, `sent-${member.id}`));
     await turns();
@@ -98,7 +99,7 @@ describe('a write', () => {
     const next = await all.leader([leader.id]);
     const later = all.write(next, 'later');
     const outcomes = await all.outcome(asked);
-    // Later writes with an answer say nothing of it.
+    // Later successful writes must not cause it to be discarded as a duplicate.
     for (const member of followers) await all.outcome(all.write(member, 'behind'));
     all.network.stall([]);
     await all.until('the writes', () =>
@@ -147,7 +148,7 @@ describe('a write', () => {
 
   it('is dropped while leadership is handed over', async () => {
     const { all, leader, followers } = await started();
-    // The one that is to lead does not hear of it yet.
+    // Keep the transfer pending by hiding it from the target.
     all.network.drops = (message) => message.kind === 'timeoutNow';
     void leader.server.handOver(500);
     await turns();
@@ -282,7 +283,7 @@ describe('a member that comes back', () => {
     const { server: back } = all.start('a1', storage);
     await turns();
 
-    // It would go first if there was no leader. All else that this one says is lost.
+    // Without a known leader, a1 would campaign first. Drop all further heartbeats and appends.
     all.network.drops = ({ kind }) => kind === 'heartbeat' || kind === 'append';
     all.network.isolate('a1', false);
     back.onMessage({ kind: 'heartbeat', from: leader, to: 'a1', term, commit: 0, readRound: 0 });
@@ -293,7 +294,7 @@ describe('a member that comes back', () => {
   });
 });
 
-/** The questions of failover to the other parts of a member, in order. */
+/** Builds failover dependencies that record their method calls in order. */
 function recordedParts(facts: Partial<FailoverParts> = {}) {
   const asked: string[] = [];
   const record = (name: string, more: object = {}): never =>

@@ -1,4 +1,4 @@
-// Commands of the v3 API wait until every member understands them.
+// Tests that v3 commands and learners are rejected until every member supports them.
 import { RecordingLog } from '@corral/kit/testing';
 import type { Entry, NodeId } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
@@ -14,7 +14,7 @@ import { memberEntry } from '../support/entries.js';
 import { cluster, takesChanges } from '../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../support/test-cluster.js';
 
-/** Members of `oldMembers` are as releases without the v3 API. */
+/** Starts a cluster in which the members in `oldMembers` act as releases without the v3 API. */
 function mixed(old: Set<NodeId>, options = {}): TestCluster {
   const makeV3 = (id: NodeId): Counter | undefined => (old.has(id) ? undefined : new Counter());
   return cluster(['a1', 'b2', 'c3'], { makeV3, ...options });
@@ -85,7 +85,7 @@ describe('the first command of the v3 API', () => {
 describe('the gate of a leader', () => {
   const { v2, v3, learners } = entryLevel;
 
-  /** Member a1 of a cluster with b2 and c3, whose entries are of term 1. */
+  /** Creates the gate of a1, in a cluster with b2 and c3. All entries are in term 1. */
   function gateOf(level: number = learners) {
     const applier = new Applier(nobody, { v3: new Counter() });
     const log = new RecordingLog();

@@ -1,4 +1,4 @@
-// A membership change on its way to the leader, and the leader's answer.
+// Tests forwarding a membership change to the leader, and the leader's response.
 import { describe, expect, it } from 'vitest';
 import type { MemberRefusal } from '../../src/member/backend.js';
 import { ForwardedChanges } from '../../src/member/forwarded-changes.js';

@@ -1,4 +1,4 @@
-// A member without space for its log refuses writes, and tries to have another one lead.
+// Tests that a member with a full disk tries to transfer leadership.
 import { RecordingLog } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { FullDisk } from '../../src/member/full-disk.js';

@@ -1,4 +1,4 @@
-// What a leader lets gather while its log is being written, and what it must not.
+// Tests how a leader batches proposals while its log is being written, and when it must not.
 import { describe, expect, it } from 'vitest';
 import { seededPrng } from '@corral/kit';
 import { defaultConfig } from '@corral/raft';
@@ -66,7 +66,7 @@ describe('a write', () => {
     const [heir] = [...three.members.values()].filter(({ id }) => id !== old.id && id !== next.id);
     if (heir === undefined) throw new Error('no third member');
 
-    // The disk hangs from the first entry of the new term on.
+    // Hang the old leader's disk as soon as it sends the first entry of its new term.
     three.network.drops = (message, from) => {
       if (from === old.id && message.kind === 'append') old.storage.hold();
       return false;

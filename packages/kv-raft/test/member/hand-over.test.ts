@@ -1,10 +1,10 @@
-// Which member a leader asks to lead when it stops, and for how long it waits.
+// Tests which member a stopping leader transfers leadership to, and how long it waits.
 import { ManualClock } from '@corral/kit/testing';
 import type { NodeId, RaftNode } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { handOver, handOverTo } from '../../src/member/hand-over.js';
 
-/** A leader with followers that hold the log up to so far; d4 does not vote. */
+/** A fake Raft core of a leader, with a fixed match index for each peer. d4 is not a voter. */
 class Leader {
   readonly clock = new ManualClock();
   readonly asked: NodeId[] = [];

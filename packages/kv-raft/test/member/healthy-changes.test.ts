@@ -1,10 +1,11 @@
-// Changes of members while some are away, on a manual clock: by which connections etcd judges them.
+// Tests etcd's connection health check for membership changes while some members are down. Runs on
+// a manual clock.
 import { expect, it } from 'vitest';
 import type { MemberOutcome } from '../../src/member/backend.js';
 import { cluster, namesPublished, takesChanges, turns } from '../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../support/test-cluster.js';
 
-/** etcd's, and a little more. */
+/** Slightly more than etcd's health interval. */
 const healthyMs = 5_100;
 
 type Change = (member: TestMember) => Promise<MemberOutcome>;
@@ -24,7 +25,7 @@ async function healthy(ids: readonly string[], strict = true): Promise<TestClust
   return made;
 }
 
-/** Kills one of three members: gives the two that are left, and its id. */
+/** Starts three members and kills a follower. Returns the two survivors and the ID of the dead member. */
 async function oneOfThreeKilled(strict = true) {
   const three = await healthy(['a1', 'b2', 'c3'], strict);
   const [dead, other] = await three.followers();

@@ -1,10 +1,10 @@
-// For how long members have been connected in etcd's eyes.
+// Tests how long peers count as connected by etcd's rules.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { HeldConnections } from '../../src/member/held-connections.js';
 
 const silenceMs = 1_000;
-/** What is left of the five minutes for which etcd's connections last. */
+/** The rest of the five minutes for which etcd's connections survive, after `silenceMs`. */
 const restMs = 299_000;
 
 type Step = 'up' | 'refused' | 'lost' | 'silent' | number;

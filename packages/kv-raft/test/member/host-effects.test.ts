@@ -1,5 +1,5 @@
-// How the host of the core does what the core wants, in which order, and what it leaves for the next pass of the
-// event loop.
+// Tests how `RaftHost` carries out the core's Readys: in which order, and what it defers to the
+// next pass of the event loop.
 import type { Message } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { entryBytes } from '../../src/member/limits.js';

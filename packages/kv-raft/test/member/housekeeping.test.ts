@@ -1,4 +1,5 @@
-// The proposals that a member makes by itself, and their times. The proposals go into a log without others.
+// Tests the proposals that a member makes on its own, and their timing. The fixture applies them
+// directly, without a cluster.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import type { Command } from '@corral/store';
 import { describe, expect, it } from 'vitest';
@@ -23,7 +24,7 @@ type Proposal = {
 const refused: ProposalOutcome = { ok: false, failure: 'E_RAFT_TIMEOUT' };
 const urls = ['http://b:2379', 'http://a:2379'];
 
-/** Member a1 of a cluster with b2, whose log ends in the first term. */
+/** Member a1 of a cluster with b2. Its log contains only the bootstrap entries. */
 class Home {
   readonly clock = new ManualClock();
   readonly log = new RecordingLog();
@@ -52,7 +53,7 @@ class Home {
     this.applier.apply({ index: this.#index, term: 2, kind: 'command', data, change: undefined });
   }
 
-  /** The news that b2 publishes. */
+  /** Applies a publish command from b2. */
   other(version: string, clientUrls: readonly string[] = []): void {
     const understands = { level: entryLevel.learners, version };
     this.apply(publishCommand({ id: 'b2', name: 'two', clientUrls, understands }));
@@ -63,7 +64,7 @@ class Home {
     this.housekeeping.tick({ leader, role: as === 'leader' ? 'leader' : 'follower' });
   }
 
-  /** The proposals since the last look. All of it is applied, or fails. */
+  /** Applies or fails all pending proposals, and returns them as text. */
   async settle(succeeds = true): Promise<readonly string[]> {
     const taken = this.#proposals.splice(0);
     for (const { request, resolve } of taken) {

@@ -1,4 +1,4 @@
-// Ids against a real etcd, where there is one.
+// Compares IDs with those of a real etcd, if one is installed.
 import { describe, expect, it } from 'vitest';
 import { clusterId, memberId } from '../../src/member/ids.js';
 import { get } from '../support/exchange.js';

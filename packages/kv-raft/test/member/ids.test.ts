@@ -1,4 +1,4 @@
-// Ids of members and clusters, against vectors that real etcds gave.
+// Tests member and cluster IDs against values recorded from real etcd servers.
 import { describe, expect, it } from 'vitest';
 import {
   clusterId,

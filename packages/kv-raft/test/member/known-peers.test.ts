@@ -1,4 +1,4 @@
-// The peers that a member connects to, by its log and by what it was started with.
+// Tests which peers a member connects to, based on its log and its seed peers.
 import { ManualClock } from '@corral/kit/testing';
 import type { Entry } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
@@ -18,7 +18,7 @@ function published(index: number, id: string): Entry {
   return { index, term: 1, kind: 'command', data, change: undefined };
 }
 
-/** Member a1, started with the addresses of a1, b2 and c3 as they once were. */
+/** Creates member a1, with outdated seed addresses for a1, b2 and c3. */
 function started() {
   const clock = new ManualClock();
   const applier = new Applier(nobody);

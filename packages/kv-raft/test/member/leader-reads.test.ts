@@ -1,4 +1,4 @@
-// How a question for a read index finds the leader, and its answer the member that asked.
+// Tests how ReadIndex requests reach the leader, and how the responses get back to the requester.
 import type { Role } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { LeaderReads } from '../../src/member/leader-reads.js';

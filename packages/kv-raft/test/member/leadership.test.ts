@@ -1,4 +1,4 @@
-// Elections in the members' logs: who stands, who votes, who leads.
+// Tests leader tracking, the early campaign, and the log lines about elections.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import type { NodeId, SoftState } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
@@ -21,7 +21,7 @@ it('the candidate says that it stands, and each voter whom it votes for, once', 
   ];
   expect(told()).toEqual(election);
 
-  // Nobody hears it: it forgets its leader to ask for pre-votes, which is no candidacy.
+  // An isolated follower forgets its leader and requests pre-votes, which is not logged as a candidacy.
   const [cutOff] = await three.followers();
   three.network.isolate(cutOff.id);
   await three.until('a pre-vote', () =>

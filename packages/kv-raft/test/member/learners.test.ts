@@ -1,5 +1,5 @@
-// Members that get the log and do not vote, on a manual clock: from when they are there, when they may vote,
-// and that they never count before.
+// Tests learners on a manual clock: adding them, promoting them, and that they never count toward
+// quorum before that.
 import type { NodeId } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import type { Member, MemberOutcome } from '../../src/member/backend.js';
@@ -14,7 +14,7 @@ function withV3(ids: readonly string[], options = {}): TestCluster {
   return cluster([...ids], { makeV3: () => new Counter(), ...options });
 }
 
-/** Adds a learner through `via`, and gives its id. */
+/** Adds a learner through `via`, and returns its ID. */
 async function addLearner(
   all: TestCluster,
   via: TestMember,
@@ -65,7 +65,7 @@ describe('a learner', () => {
     const id = await addLearner(one, first);
     const learner = startAnew(one, id);
     await takesChanges(one, first);
-    // It gets the last entry, and does not hear that it is committed.
+    // The learner receives the last entry, but does not learn that it is committed.
     one.network.drops = ({ kind }, _from, to) => kind === 'heartbeat' && to === id;
     await one.outcome(one.write(first, 'last'));
     const { commitIndex } = first.server.backend.raft;
@@ -93,7 +93,7 @@ describe('a learner', () => {
     const learner = startAnew(one, id);
     await takesChanges(one, first);
 
-    // Its leader judges.
+    // The learner forwards the request, and the leader validates it.
     const promoted = await promote(learner);
     const again = await promote(first);
     await one.kill(id);

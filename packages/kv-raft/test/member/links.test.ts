@@ -1,4 +1,5 @@
-// The conclusions that a member draws from its connections: who is there, who has ended, and who leads next.
+// Tests what a member concludes from its connections: which peers are up, which have exited, and
+// when to hold an election.
 import { expect, it } from 'vitest';
 import { cluster, turns } from '../support/test-cluster.js';
 

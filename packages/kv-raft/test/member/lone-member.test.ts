@@ -1,5 +1,5 @@
-// One member whose peers are played: how long its clients wait, what a leader, a snapshot or a failure changes, and
-// what is over when it ends.
+// Tests a single member whose peers are scripted: request timeouts, the effects of leader changes,
+// snapshots and disk failures, and shutdown.
 import { describe, expect, it } from 'vitest';
 import { entryLevel } from '../../src/disk/entry-level.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
@@ -10,7 +10,7 @@ import { ofV3, removal, setEntry } from '../support/entries.js';
 import { LoneMember, firstMembers } from '../support/lone-member.js';
 import { cluster, set, turns } from '../support/test-cluster.js';
 
-/** The value that a promise has given by now. */
+/** Runs the event loop, then returns the promise's value, or 'pending' if it has not resolved. */
 async function now<T>(promise: Promise<T>): Promise<T | 'open'> {
   await turns();
   return Promise.race([promise, Promise.resolve('open' as const)]);
@@ -86,7 +86,7 @@ describe('a request', () => {
       }
 
       const isIt = (data: Uint8Array): boolean => String(data).includes('/1/key');
-      // Messages to a leader, or places in the log of this one.
+      // Collect the messages sent to another leader, or the log indexes if this member leads.
       const handedOver = member.sent.flatMap<unknown>((message) => {
         if (message.kind === 'propose') return message.commands.some(isIt) ? [message] : [];
         const entries = message.kind === 'append' ? message.entries : [];
@@ -276,7 +276,7 @@ describe('a leader', () => {
     await member.clock.advance(10);
     await member.leads();
     await member.hears({ ...appended, term: 6, index: 4 });
-    // Behind its first entry come the version of the cluster and its name.
+    // The leader's first entry is followed by the cluster version and its published name.
     for (const from of ['b2', 'c3']) await member.hears({ ...appended, term: 6, index: 6, from });
     member.take('timeoutNow');
 
@@ -357,7 +357,7 @@ describe('a member that starts', () => {
 });
 
 describe('a snapshot of the leader', () => {
-  /** It has the first members without c3, and data of the v3 API. */
+  /** The snapshot contains the bootstrap members except for c3, and v3 data. */
   async function restores(member: LoneMember): Promise<void> {
     const source = new Applier(nobody, { v3: new Counter() });
     for (const entry of [...firstMembers, ofV3(4), removal(5, 'c3')]) source.apply(entry);

@@ -1,4 +1,5 @@
-// A member that begins again with an empty log must not vote: it lacks what it had acknowledged.
+// Tests that a member that restarts with an empty log stops. It must not vote, because it lacks
+// entries that it acknowledged.
 import { expect, it } from 'vitest';
 import { memberEntry } from '../support/entries.js';
 import { MemoryStorage } from '../support/memory-storage.js';

@@ -1,4 +1,4 @@
-// The view of a member that HTTP handlers have, over parts that say what the test wants.
+// Tests `MemberBackend` on top of stubbed components.
 import { ManualClock } from '@corral/kit/testing';
 import type { Status } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
@@ -26,7 +26,7 @@ type Facts = {
 
 const electionMs = 1_000;
 
-/** Member a1, whose disk held entries 1 to 5, committed up to 3. */
+/** Creates member a1, whose recovered log ends at entry 5 and is committed up to entry 3. */
 async function made(facts: Facts = {}) {
   const clock = new ManualClock({ wallTime: 999_950 });
   await clock.advance(50);

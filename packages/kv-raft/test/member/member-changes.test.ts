@@ -1,4 +1,5 @@
-// One member's part in changes of members: what it asks the leader, proposes as the leader, and answers its clients.
+// Tests one member's role in membership changes: forwarding them to the leader, proposing them as
+// leader, and responding to clients.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import type { MembershipChange, Proposed, Refusal, Role } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
@@ -17,7 +18,7 @@ const url = (id: string): string => `http://${id}:2380`;
 const exists: MemberRefusal = { kind: 'id-exists' };
 const timeOut: MemberRefusal = { kind: 'failed', failure: 'E_RAFT_TIMEOUT' };
 
-/** Members a1 (this one), b2 and, if asked for, the learner l3; all have started. */
+/** A cluster of a1 (the local member), b2 and optionally the learner l3. All have started. */
 class Setup {
   readonly clock = new ManualClock();
   readonly log = new RecordingLog();
@@ -26,7 +27,7 @@ class Setup {
   readonly connected = new Set<string>();
   readonly held: Record<string, number> = {};
   turnsAsked = 0;
-  /** The part of ten entries that the learner holds. */
+  /** The learner's match index. The leader's log has ten entries. */
   match = 10;
   reachable = true;
   leaderKnowsLearners = true;
@@ -95,7 +96,7 @@ class Setup {
     Object.assign(this.core, { role: 'follower', leader });
   }
 
-  /** The outcome comes into the array. */
+  /** Submits a change. Its outcome is later pushed to the returned array. */
   ask(kind: ChangeKind, id: string, peerUrls = [url(id)]): MemberOutcome[] {
     const outcomes: MemberOutcome[] = [];
     void this.changes.ask({ kind, id, peerUrls }).then((outcome) => outcomes.push(outcome));
@@ -107,7 +108,7 @@ class Setup {
     this.#apply({ kind, node, context });
   }
 
-  /** A turn; what was proposed is applied. */
+  /** Flushes, applies the proposed changes, and returns them as text. */
   async turn(): Promise<string[]> {
     this.changes.flush();
     const now = this.proposed.splice(0);

@@ -1,4 +1,4 @@
-// The figures that a member counts for /metrics have etcd's names, from the start on where etcd has them then.
+// Tests that a member's metrics have etcd's names, and an initial value wherever etcd has one.
 import { expect, it } from 'vitest';
 import { MemberMetrics } from '../../src/member/member-metrics.js';
 

@@ -1,4 +1,4 @@
-// Log lines that name a member.
+// Tests adding member names to log lines.
 import { RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { withMemberNames } from '../../src/member/member-names.js';

@@ -1,4 +1,4 @@
-// The members as the store holds them, where etcd has them.
+// Tests how the membership is stored under etcd's keys.
 import type { MembershipChange } from '@corral/raft';
 import { Store } from '@corral/store';
 import { describe, expect, it } from 'vitest';

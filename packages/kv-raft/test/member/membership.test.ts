@@ -1,5 +1,5 @@
-// Members that come, move and go, on a manual clock: who judges a change, from when a new member counts,
-// and what becomes of the writes of one that leaves.
+// Tests adding, updating and removing members on a manual clock: which member validates a change,
+// when a new member counts toward quorum, and what happens to the writes of a removed member.
 import { describe, expect, it } from 'vitest';
 import type { MemberOutcome, WriteOutcome } from '../../src/member/backend.js';
 import type { PeerAddress } from '../../src/peer/transport.js';
@@ -91,7 +91,8 @@ describe('membership', () => {
     await takesChanges(three, leader);
     const add = (url: string): Promise<MemberOutcome> => leader.server.backend.addMember([url]);
 
-    // The followers' disks commit it; this member applies it when its own has caught up.
+    // The followers' disks commit the change, but the leader applies it only after its own disk has
+    // caught up.
     leader.storage.hold();
     const first = add('http://d4:2380');
     await turns();
@@ -246,7 +247,7 @@ describe('membership', () => {
     ['too few started members', ['http://d4:2380'], { kind: 'unsafe' }],
   ])('is refused for %s', async (_what, urls, refusal) => {
     const isUnsafe = refusal.kind === 'unsafe';
-    // Without a name none of the three counts as started.
+    // With empty names, none of the three members counts as started.
     const three = cluster(['a1', 'b2', 'c3'], isUnsafe ? { name: '' } : {});
     const leader = await three.leader();
     if (!isUnsafe) await takesChanges(three, leader);

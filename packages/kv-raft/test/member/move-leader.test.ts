@@ -1,4 +1,4 @@
-// Leadership goes to the member that is asked for.
+// Tests transferring leadership to a given member.
 import { expect, it } from 'vitest';
 import { cluster } from '../support/test-cluster.js';
 

@@ -18,7 +18,7 @@ function make({ pendingBytesMax = 1e6, resendMs = 2_000, asEtcd = false } = {}):
   return { clock, proposals: new Proposals({ session: 5, clock, limits }) };
 }
 
-/** The outcome so far. */
+/** Returns the outcome, or 'pending' if there is none yet. */
 async function outcomeOf(asked: Promise<ProposalOutcome>): Promise<ProposalOutcome | 'open'> {
   let outcome: ProposalOutcome | 'open' = 'open';
   void asked.then((value) => (outcome = value));

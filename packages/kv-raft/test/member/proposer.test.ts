@@ -1,4 +1,5 @@
-// The way of commands into the log: who proposes them, what gathers, and who hears that one was not taken.
+// Tests how commands get into the log: which member appends them, how they are batched, and who is
+// told about a rejection.
 import { ManualClock } from '@corral/kit/testing';
 import type { Proposed, Refusal, Role } from '@corral/raft';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-// When the host of the core has its turn.
+// Tests when `RaftHost` runs and when it yields.
 import { expect, it, onTestFinished } from 'vitest';
 import { Counter, addSlowly } from '../support/counter.js';
 import { TestCluster, namesPublished, turns } from '../support/test-cluster.js';
@@ -14,7 +14,7 @@ it('after a stall, what waits in the sockets is read before an overdue timer act
   onTestFinished(() => three.close());
   const leader = await three.leader();
 
-  // As long as input keeps coming, nothing that was put behind it runs.
+  // Simulate a continuous stream of input, during which no deferred callback runs.
   stalled = true;
   three.network.drops = () => true;
   await three.clock.advance(5_000);

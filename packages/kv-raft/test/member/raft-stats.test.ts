@@ -1,4 +1,4 @@
-// What /v2/stats tells of the Raft traffic: rates of appends, and how quickly each follower answers.
+// Tests the Raft traffic statistics of /v2/stats: append rates and follower latencies.
 import { ManualClock } from '@corral/kit/testing';
 import type { Message } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
@@ -10,7 +10,7 @@ import { entry } from '../support/entries.js';
 
 const envelope = { from: 'a1', to: 'b2', term: 1 };
 
-/** 64 bytes and one entry of 13 and 23 bytes; without `index`, no entry. */
+/** Builds an append that counts as 100 bytes (64 + 13 + 23). Without `index`, it has no entry and counts as 64. */
 function append(index?: number, to = 'b2'): Message {
   const entries = index === undefined ? [] : [entry(index, 1, 'x'.repeat(23))];
   return { kind: 'append', ...envelope, to, prevIndex: 0, prevTerm: 0, entries, commit: 0 };
@@ -54,7 +54,7 @@ it('a heartbeat is late when more than two intervals have passed since the last 
     look();
   }
 
-  // What was before this member led again does not count.
+  // Heartbeats from an earlier term as leader do not count.
   stats.reset();
   await clock.advance(5_000);
   stats.onSend([heartbeat]);
@@ -114,7 +114,7 @@ describe('the traffic of a member', () => {
 });
 
 describe('a follower', () => {
-  /** etcd prints 2^63 - 1 nanoseconds. */
+  /** etcd reports a minimum of 2^63 - 1 nanoseconds when it has no samples. */
   const silent: FollowerStats['latency'] = {
     current: 0,
     average: 0,

@@ -29,7 +29,7 @@ class Setup {
     });
   }
 
-  /** Starts a read; the array gets its outcome. */
+  /** Starts a read. Its outcome is later pushed to the returned array. */
   read(): ReadOutcome[] {
     const outcomes: ReadOutcome[] = [];
     void this.barrier.wait().then((outcome) => outcomes.push(outcome));

@@ -1,4 +1,5 @@
-// When a member says that it is ready, and when it gives up waiting for others.
+// Tests when a member reports that it is ready (`isAnnounced`), and when it stops waiting for other
+// members (`isAlone`).
 import { expect, it } from 'vitest';
 import { hard } from '../support/entries.js';
 import { MemoryStorage } from '../support/memory-storage.js';

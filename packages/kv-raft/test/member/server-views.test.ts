@@ -1,4 +1,4 @@
-// The figures of Raft that a member tells at /debug/vars and /metrics.
+// Tests the Raft status and counters that a member reports at /debug/vars and /metrics.
 import type { Status } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { countersView, raftStatusView } from '../../src/member/server-views.js';

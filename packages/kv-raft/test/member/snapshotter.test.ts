@@ -1,4 +1,4 @@
-// When a member writes its state again, and what becomes of its log then.
+// Tests when a member takes a snapshot, and how it then compacts its log.
 import { RecordingLog } from '@corral/kit/testing';
 import type { SnapshotMeta } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
@@ -35,7 +35,7 @@ it.each([
     { entries: 1, bytes: 71 * MiB, lastBytes: 140 * MiB },
     true,
   ],
-  // At the limits.
+  // Boundary values.
   ['no 64 MiB of entries', { entries: 0, bytes: 64 * MiB, lastBytes: 127 * MiB }, false],
   ['a byte more', { entries: 0, bytes: 64 * MiB + 1, lastBytes: 127 * MiB }, true],
   ['nor as many short ones', { entries: 1, bytes: 64 * MiB - 200, lastBytes: 0 }, false],
@@ -54,11 +54,11 @@ it.each([
   expect(isDue(applied, 10)).toBe(expected);
 });
 
-/** A state, a disk and a core that tell what they are asked for; a snapshot is due after each three entries. */
+/** A fake state, storage and core that record their calls. A snapshot is due every three entries. */
 class Setup {
   readonly lines: string[] = [];
   readonly log = new RecordingLog();
-  /** The bytes of the state, of which a snapshot is written in slices. */
+  /** The size of the serialized state. */
   stateBytes = 100;
   readonly slices: number[] = [];
   #now = 0;
@@ -80,7 +80,7 @@ class Setup {
     },
     snapshotMeta: { index: 0, term: 1, voters: ['a1'] },
   };
-  /** Awaited before each slice is written; may throw. */
+  /** Awaited when each chunk is written. May throw. */
   beforeSlice: () => Promise<void> | void = () => undefined;
   beforeCreate: () => void = () => undefined;
   readonly clock = { now: () => this.#now };
@@ -124,7 +124,7 @@ class Setup {
     this.snapshotter = new Snapshotter(options, last);
   }
 
-  /** Applies so many entries, each with a look at whether a snapshot is due; what came of it. */
+  /** Applies `count` entries, calling `maybeStart` after each. Returns the recorded calls. */
   async apply(count: number, bytes = 10): Promise<string[]> {
     for (let i = 0; i < count; i += 1) {
       this.applier.appliedIndex += 1;
@@ -156,7 +156,7 @@ describe('a snapshot', () => {
     expect(await setup.apply(2)).toEqual([]);
     expect(await setup.apply(1)).toEqual(whole(6));
     expect(setup.log.lines.map(({ message }) => message)).toEqual(Array(2).fill('saved snapshot'));
-    // Each had one slice, and a look for more.
+    // Each snapshot called `next` twice, for 5 ms each: once for its chunk, and once to find the end.
     const figures = setup.metrics.snapshotMaking.render().slice(-2);
     expect(figures.map((line) => line.split(' ')[1])).toEqual(['0.02', '2']);
   });

@@ -1,4 +1,5 @@
-// The state of the v2 API: what its commands change beside the keys, and what a large removal leaves to do.
+// Tests the v2 state machine: the side effects of commands on members and auth, snapshots, expiry,
+// and the cleanup after a large deletion.
 import type { Command, WriteCommand } from '@corral/store';
 import { describe, expect, it } from 'vitest';
 import { authPrefix } from '../../src/auth/auth-data.js';
@@ -28,7 +29,7 @@ class Made {
     return this.machine.apply({ index, term: 1, kind: 'command', data, change: undefined });
   }
 
-  /** So many keys, of which each expires at `expiration`. */
+  /** Adds `count` keys that expire at `expiration`. */
   fill(count: number, expiration: number, folder = 'd'): void {
     for (let i = 0; i < count; i += 1) {
       this.machine.store.apply({ ...set(`${folder}/k${i}`), expiration } as WriteCommand);

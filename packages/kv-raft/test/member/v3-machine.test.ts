@@ -1,4 +1,5 @@
-// The seam for a second machine beside that of v2, with a counter in its place.
+// Tests running a second state machine alongside the v2 one, with a `Counter` in place of the v3
+// machine.
 import { createHash } from 'node:crypto';
 import type { Entry, NodeId } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
@@ -124,7 +125,8 @@ describe('a cluster with a second machine', () => {
     await namesPublished(all, leader);
     const [one, other] = await all.followers();
     expect(await all.outcome(write(one, 3))).toEqual({ ok: true, answer: 3 });
-    // The leader's answers get lost, so that the next one takes the same commands from their owner.
+    // Drop the leader's appends to `followerA`, so that it resends the same commands to the next
+    // leader.
     all.network.drops = (message, from, to) =>
       from === leader.id && to === one.id && message.kind === 'append';
     const asked = [write(one), write(one), write(other)];

@@ -1,4 +1,5 @@
-// The news of other members that a member gives its transport and its core, and the messages that it sends them.
+// Tests the peer events that a member passes to its transport and its core, and the messages that
+// it sends to peers.
 import { describe, expect, it } from 'vitest';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { entryLevel } from '../../src/disk/entry-level.js';
@@ -15,7 +16,7 @@ const published = {
     publishCommand({ id: 'c3', name: 'c', clientUrls: [], understands: { level: 1, version: '' } }),
   ),
 };
-/** Those that have taken part before, by the last list of peers. */
+/** Returns the peers that are marked as started in the latest peer list. */
 function started(member: LoneMember): string[] {
   return (member.peers.at(-1) ?? []).filter((peer) => peer.hasStarted).map(({ id }) => id);
 }

@@ -1,4 +1,4 @@
-// Frames of another member that are rubbish.
+// Tests decoding of garbage frames from a peer.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeHostMessage, decodeMessage } from '../../src/peer/codec.js';

@@ -1,5 +1,5 @@
-// The evidence for quick failover is exactly this: an established connection that the peer reset or
-// ended, and a next dial that is refused. Everything else proves nothing.
+// Quick failover treats a peer as dead in exactly one case: the peer reset or closed an established
+// connection, and the next dial is refused. Nothing else counts as evidence.
 import { poll, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
@@ -9,7 +9,7 @@ import type { RawListener } from '../support/raw-peer.js';
 import { startPeer } from '../support/real-peers.js';
 import type { RealPeer } from '../support/real-peers.js';
 
-/** Member a, which dials a listener that plays member b. */
+/** Starts member a, and a raw listener that it dials as member b. */
 async function dialling(
   electionTimeoutMs = 5_000,
   clock: Clock = systemClock,
@@ -26,7 +26,6 @@ async function established(a: RealPeer, b: RawListener, number = 0): Promise<voi
   await a.events.until('up b', number + 1);
 }
 
-/** Failed dials so far. */
 function failures(a: RealPeer): number {
   return a.transport.stats()[0]?.failures ?? 0;
 }
@@ -40,7 +39,7 @@ async function moreFailures(a: RealPeer, count: number): Promise<void> {
   });
 }
 
-/** A connection that ends in its first 100 ms is not dialled again at once: let it be older. */
+/** Waits until the connection is older than 100 ms. A younger one is not redialed immediately when it closes. */
 async function settled(): Promise<void> {
   const start = systemClock.now();
   await poll(() => (systemClock.now() - start > 110 ? true : undefined), {

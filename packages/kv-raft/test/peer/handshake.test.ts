@@ -1,4 +1,4 @@
-// Who is let in at the peer port, and what happens to everybody else.
+// Tests which connections the peer port accepts, and how it handles all others.
 import { once } from 'node:events';
 import { poll, systemClock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
@@ -93,7 +93,10 @@ describe('a peer that dials', () => {
 describe('the clock of a peer that is dialled', () => {
   const warning = 'the clocks of two members differ: keys may expire early or late';
 
-  /** Answers a hello `delayMs` after it, by a clock that is read when half of that time is over. */
+  /**
+   * Responds to a hello after `delayMs`, with a wall time that is read halfway through the delay
+   * and shifted by `offsetMs`. Returns the log lines.
+   */
   async function warnings(options: { lateMs: number; offMs: number }): Promise<readonly unknown[]> {
     const { lateMs, offMs } = options;
     const clock = new ManualClock({ wallTime: Date.parse('2026-01-01T00:00:00Z') });
@@ -326,7 +329,7 @@ it('closing ends every connection, also those that have said nothing yet', async
   const begun = await dialRaw(a.port);
   begun.socket.write(helloBytes({}));
   await a.events.until('up b');
-  // The silent one is accepted by now: it was dialled before the other.
+  // The silent connection has been accepted by now, because it was dialed first.
   await poll(() => (a.transport.connected('b') ? true : undefined), {
     clock: systemClock,
     what: 'connection',

@@ -1,4 +1,5 @@
-// Large messages on slow links: while one is on its way nothing else gets through, heartbeats neither.
+// Tests large messages on slow links. While one is in transit, nothing else gets through, not even
+// heartbeats.
 import { expect, it } from 'vitest';
 import { frameType } from '../../src/peer/codec.js';
 import { dialRaw, frame, helloBytes } from '../support/raw-peer.js';

@@ -1,4 +1,5 @@
-// Snapshots over real sockets: whole, interrupted, refused, and larger than the sockets' buffers.
+// Tests snapshot transfers over real sockets: complete, interrupted, rejected, and larger than the
+// socket buffers.
 import { EventEmitter } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { frameType } from '../../src/peer/codec.js';
@@ -164,7 +165,7 @@ describe('a snapshot from another member', () => {
   });
 });
 
-/** Nothing half written is left with this peer. */
+/** Waits until the peer has abandoned a partial snapshot, and checks that no writer is still open. */
 async function vanished(peer: RealPeer): Promise<void> {
   await expect.poll(() => peer.snapshots.abandoned, { timeout: 10_000 }).toBeGreaterThan(0);
   expect(peer.snapshots.open).toBe(0);

@@ -1,4 +1,5 @@
-// The peer port and those who mean no good: ids that nobody has heard of, HTTP that never ends.
+// Tests the peer port's limits against abuse: unknown IDs, idle connections, and HTTP requests that
+// never finish.
 import { once } from 'node:events';
 import { poll, systemClock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
@@ -58,7 +59,7 @@ describe('connections that say nothing', () => {
     await a.events.until('up b');
     const silent = await Promise.all(Array.from({ length: 150 }, () => dialRaw(a.port)));
 
-    // 99 beside the member.
+    // The limit of 100 leaves room for 99 besides the member.
     await Promise.all(silent.slice(0, 51).map(({ closed }) => closed));
     const another = await greet(a.port, 'c');
 

@@ -1,4 +1,4 @@
-// What every transport owes its host, whether it is made of sockets or of memory.
+// The contract that every transport must meet, whether it uses sockets or memory.
 import type { Message, NodeId } from '@corral/raft';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { HostMessage, Transport } from '../../src/peer/transport.js';
@@ -12,7 +12,7 @@ export type ContractPeer = {
   readonly snapshots: MemorySnapshots;
 };
 
-/** Makes one transport per id and introduces all to each other. */
+/** Creates one transport per ID, and makes them all peers of each other. */
 export type MakeTransports = (ids: readonly NodeId[]) => Promise<readonly ContractPeer[]>;
 
 const link = { from: 'a', to: 'b', term: 3 };
@@ -114,7 +114,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
       const [a, b] = await pair();
 
       a.transport.setPeers([]);
-      // The other one knows it still, dials again, and may be let in as a stranger.
+      // Check immediately, because b still redials, and may be accepted as an unknown peer.
       const isConnected = a.transport.connected('b');
       await b.events.until('down a lost');
 

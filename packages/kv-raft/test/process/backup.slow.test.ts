@@ -1,4 +1,5 @@
-// `etcdctl backup` of a member that runs, as processes: what is printed, and what it leaves behind.
+// Runs `etcdctl backup` against running member processes, and checks its output and the backup that
+// it writes.
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -61,7 +62,7 @@ describe('a backup of a member of three', () => {
       before.push(...(await memberIds(url)));
       for (let i = 0; i < 20; i += 1) await form(url, 'PUT', `/v2/keys/k${i}`, 'value=v');
       for (const [i, name] of ['log', 'snapshot'].entries()) {
-        // What this member has applied may be on its way to the disk until it has stopped.
+        // Applied entries may not all be on disk until the member has stopped.
         await get(plan[i]!.url, '/v2/keys/k19?quorum=true');
         members[i]!.child.kill('SIGTERM');
         await members[i]!.ended();

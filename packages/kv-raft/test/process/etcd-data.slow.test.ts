@@ -1,4 +1,4 @@
-// The built programs on the data directory of a real etcd.
+// Runs the built programs on the data directory of a real etcd.
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

@@ -1,4 +1,5 @@
-// `spawnEtcd` as a process: one, whose settings are in a file, serves all cases.
+// Runs `spawnEtcd` as a process. One server, configured by a file, is shared by the first group of
+// tests.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '@corral/kit/testing';

@@ -1,4 +1,4 @@
-// etcd2 as a process: how it starts, what it says when it cannot, and how it ends.
+// Runs etcd2 as a process, and tests its startup errors and how it exits.
 import { spawnSync } from 'node:child_process';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
@@ -187,7 +187,8 @@ describe('etcd2 that is told to end', () => {
     ])('ends with %d and says what to do with its data', async (code, name) => {
       const { url } = plan.find((member) => member.name === name)!;
       const removed = members.get(name)!;
-      // Whoever has published itself knows its own name; the others hear of it a little later.
+      // Ask the member itself. It knows its name once it has published it, but the others learn it
+      // slightly later.
       const known = await membersOf(url);
       const id = known.find((member) => member.name === name)!.id;
 

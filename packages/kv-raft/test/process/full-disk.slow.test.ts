@@ -1,5 +1,5 @@
-// Disks that are really full, of kinds that differ in what a write needs: ext4 writes in place, Btrfs
-// needs new space for each write, and with compression a file of zeros keeps none.
+// Tests real full disks with different write behavior. ext4 writes in place, Btrfs needs new space
+// for every write, and with compression a file of zeros reserves no space.
 import { spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, readdirSync, rmSync, writeSync } from 'node:fs';
@@ -19,7 +19,10 @@ const patience = (what: string): Parameters<typeof poll>[1] => {
 
 type Disk = AsyncDisposable & { readonly folder: string };
 
-/** A small disk in a file, mounted for one process alone; the others reach it through that process. */
+/**
+ * Mounts a small loopback disk in a helper process's private mount namespace. Other processes reach
+ * it through /proc/PID/root.
+ */
 async function mount(directory: string, maker: string, options: string): Promise<Disk> {
   const [image, folder] = [join(directory, 'image'), join(directory, 'mounted')];
   await mkdir(folder);
@@ -43,7 +46,7 @@ async function mount(directory: string, maker: string, options: string): Promise
   };
 }
 
-/** Why such a disk cannot be had here; printed once. */
+/** Whether this file system type cannot be mounted here. If so, prints the reason. */
 function missing(maker: string): boolean {
   const isRoot = process.getuid?.() === 0;
   const script = `command -v mkfs.${maker} && grep -qw ${maker} /proc/filesystems && mount -t tmpfs x /mnt`;
@@ -56,7 +59,7 @@ function missing(maker: string): boolean {
 
 const without = { btrfs: missing('btrfs'), ext4: missing('ext4') };
 
-/** Leaves no room, in files that cannot be compressed. */
+/** Fills the disk with an incompressible file. */
 function fill(folder: string, name: string): void {
   const noise = randomBytes(2 ** 20);
   const file = openSync(join(folder, `ballast-${name}`), 'w');
@@ -76,7 +79,8 @@ function makeRoom(folder: string): void {
   }
 }
 
-// Side by side, each at an address of its own: much of it is waiting for the next look for space.
+// The cases run concurrently, each on its own address, because they mostly wait for the next space
+// check.
 describe.each([
   ['btrfs', '', `${ownNetwork}.1`],
   ['btrfs', ',compress-force=zstd', `${ownNetwork}.2`],
@@ -105,7 +109,7 @@ describe.each([
         fill(disk.folder, 'first');
         for (let i = 0; i < 300 && !statuses.has(500); i += 1) {
           statuses.add(await put(`full${i}`, 'x'.repeat(50_000)));
-          // Others take what the member gives up.
+          // Consume any space that the member releases.
           fill(disk.folder, `again${i}`);
         }
         const refused = await form(url, 'PUT', '/v2/keys/late', 'value=1');

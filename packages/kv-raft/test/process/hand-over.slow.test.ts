@@ -1,4 +1,5 @@
-// SIGTERM in a cluster of three: leadership goes to another member, and with the quick failover no client notices.
+// Sends SIGTERM to the leader of a three-member cluster. Leadership is transferred, and with quick
+// failover no client notices.
 import { describe, expect, it } from 'vitest';
 import { EtcdClient } from '@corral/etcd-client';
 import { poll, systemClock } from '@corral/kit';
@@ -72,7 +73,7 @@ describe('SIGTERM to the leader', () => {
     expect(failures).toEqual([]);
     expect([...written].filter((key) => !keptKeys.has(key))).toEqual([]);
     expect(survivors.map((one) => one.name)).toContain(now);
-    // One election, by transfer; nobody had to wait for a time-out.
+    // The transfer caused exactly one election, and no member waited for an election timeout.
     expect(Number(answer.headers['x-raft-term'])).toBe(termBefore + 1);
   });
 });

@@ -1,4 +1,5 @@
-// A snapshot holds the whole heap of its process. That of a member alone is small, that of the tests is not.
+// A heap snapshot holds the whole heap of its process. The member runs as a separate process
+// because the test runner's heap is large.
 import { expect, it } from 'vitest';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import { get } from '../support/exchange.js';

@@ -1,5 +1,5 @@
-// A learner from its addition to its promotion, as clients see it: the same story with our servers and, where
-// it is installed, with etcd 3.4.
+// Follows a learner from its addition to its promotion, as clients see it. The same scenario runs
+// against Corral and, if it is installed, against etcd 3.4.
 import { spawn } from 'node:child_process';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -30,7 +30,7 @@ function clientOf({ url }: ClusterMember): V3Client {
   return client;
 }
 
-/** Gives the outcome of each thing that the user did. */
+/** Returns the outcome of each step, by name. */
 async function tell(start: Start): Promise<Readonly<Record<string, unknown>>> {
   const directory = await temporaryDirectory();
   onTestFinished(() => directory[Symbol.asyncDispose]());
@@ -99,7 +99,7 @@ const story = {
   'read there': unserved,
   'plain read there': ['v'],
   'written there': unserved,
-  // With this one clients of 3.6 go on to the next member.
+  // This code (FailedPrecondition) makes 3.6 clients fail over to the next member.
   'code there': 9,
   'listed there': unserved,
   'promoted there': unserved,

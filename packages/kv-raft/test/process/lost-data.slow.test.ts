@@ -1,4 +1,4 @@
-// A member that has lost its data and starts while the others are away.
+// Tests a member that lost its data and restarts while the other members are down.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
@@ -19,7 +19,7 @@ it('does not elect one that lacks what it had acknowledged itself, in no later l
     await using third = spawnEtcd2(empty!.words);
     await poll(() => knowsThree(stale!.url), { ...soon, what: 'three that have started' });
     await second[Symbol.asyncDispose]();
-    // A member that stops may have led: writes fail until another one does.
+    // The stopped member may have been the leader, so writes can fail until a new one is elected.
     const write = async (): Promise<true | undefined> => {
       const { status } = await form(leads!.url, 'PUT', '/v2/keys/acknowledged', 'value=1');
       return status < 300 ? true : undefined;

@@ -1,4 +1,4 @@
-// The store of release 697853d and the present one, one after the other on the same data.
+// Runs the etcd2 of release 697853d and the current one in turn on the same data.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -15,7 +15,7 @@ import { temporaryFolder } from '../support/temporary-folder.js';
 
 const stored = join(import.meta.dirname, '../../../../e2e/corpus/released/697853d-etcd2.mjs.gz');
 
-/** A folder with the program of the release, and the flags of a member in it. */
+/** Unpacks the released program into a temporary directory, and plans a member there. */
 async function prepare(): Promise<{ folder: string; released: string; member: ClusterMember }> {
   const folder = temporaryFolder();
   const released = join(folder, 'etcd2.mjs');

@@ -1,5 +1,5 @@
-// Two stores on one data directory, as processes: containers that share a volume do not see each
-// other's processes, and a process id that repeats there says nothing.
+// Runs two member processes on one data directory. Containers that share a volume cannot see each
+// other's processes, and their PIDs may collide.
 import { spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { form, get, parsed } from '../support/exchange.js';
 import { settled, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, endChild } from '../support/programs.js';
 
-/** A user and a pid name space of its own; killing it ends what runs inside. */
+/** Runs a command in new user and PID namespaces. Killing it also kills the command. */
 const apart = ['unshare', '-Urpf', '--mount-proc', '--kill-child=KILL'];
 const separates = spawnSync(apart[0]!, [...apart.slice(1), 'true'], { encoding: 'utf8' });
 const canSeparate = separates.status === 0;
@@ -25,7 +25,7 @@ const lockedText = 'is in use by process';
 
 type Apart = AsyncDisposable & { readonly child: ChildProcess; readonly log: () => string };
 
-/** An etcd2 that is process 1 of its own name space. */
+/** Spawns an etcd2 as PID 1 of its own namespace. */
 function spawnApart(words: readonly string[]): Apart {
   const [program = '', ...flags] = [...apart, process.execPath, etcd2Bin, ...words];
   const child = spawn(program, flags, {
@@ -37,7 +37,7 @@ function spawnApart(words: readonly string[]): Apart {
   return { child, log: () => log, [Symbol.asyncDispose]: () => endChild(child, 'SIGKILL') };
 }
 
-/** Members of one name and one data directory, each with ports of its own. */
+/** Plans single-member clusters that share one data directory but use different ports. */
 async function rivals(directory: string, count: number): Promise<readonly ClusterMember[]> {
   const names = Array.from({ length: count }, (_, i) => `rival${i}`);
   const plans = await planCluster(directory, names);

@@ -1,5 +1,5 @@
-// The state of a member that says that it is ready: as for a real etcd it has a leader, and itself all that the
-// cluster had committed, its own name among it.
+// Tests what a member guarantees when it reports ready. As in real etcd, it has a leader and has
+// applied everything that the cluster had committed, including its own name.
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
@@ -20,7 +20,10 @@ function start({ words }: Pick<ClusterMember, 'words'>, ...more: readonly string
   return spawnEtcd2([...flags, ...more], {}, program);
 }
 
-/** The keys that a member holds itself at the moment when it says that it is ready. */
+/**
+ * Waits until the member reports ready. Returns whether it has a leader, whether it knows its own
+ * name, and its local values of key "k".
+ */
 async function found({ name, url }: ClusterMember, server: Etcd2): Promise<readonly unknown[]> {
   await server.logged(ready);
   using client = new V3Client(url);

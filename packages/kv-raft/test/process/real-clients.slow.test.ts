@@ -1,5 +1,6 @@
-// Clients of the etcd 2 era against three members of ours while the leader is killed (-9) among their
-// writes: no write that a client was told of may be lost, and each client goes on by itself.
+// Runs etcd 2 era clients against a three-member Corral cluster, and kills the leader (SIGKILL)
+// during their writes. No acknowledged write may be lost, and each client must fail over on its
+// own.
 import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -11,9 +12,11 @@ import { settled, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, endChild, etcdctlFound } from '../support/programs.js';
 
 const clients = join(import.meta.dirname, '../clients');
-/** Rounds of one run. */
 const acks = 20;
-/** Each write of a script is a start of etcdctl; ours is one of Node. */
+/**
+ * Each write in the shell script starts etcdctl. Corral's etcdctl starts Node, which is slower, so
+ * it runs fewer rounds.
+ */
 const [scriptAcks, ownAcks] = [20, 4];
 const limitMs = 150_000;
 
@@ -23,7 +26,7 @@ function loads(what: string, program: string, ...words: string[]): boolean {
   return status === 0;
 }
 
-// Debian's own interpreter: its packages are not there for others.
+// Use Debian's interpreter, because other Python installations do not see Debian's packages.
 const python = '/usr/bin/python3';
 const pythonEtcdFound = loads('python3-etcd', python, '-c', 'import etcd');
 const nodeEtcdFound = loads('node-etcd', process.execPath, '-e', 'require("node-etcd")');
@@ -31,20 +34,20 @@ const nodeEtcdFound = loads('node-etcd', process.execPath, '-e', 'require("node-
 type Story = {
   readonly code: number | null;
   readonly lines: readonly string[];
-  /** The acknowledged value of each key that was acknowledged last. */
+  /** The last acknowledged value of each key. */
   readonly acked: ReadonlyMap<string, number>;
-  /** Quorum reads of the same keys at a member that lived on. */
+  /** The values of the same keys, from quorum reads on a surviving member. */
   readonly stored: ReadonlyMap<string, number>;
 };
 
-/** Three members for all clients; whoever is killed comes back before the next client. */
+/** All clients share these three members. A killed member is restarted before the next client runs. */
 const directory = await temporaryDirectory();
 const plan = await planCluster(directory.path, ['a', 'b', 'c']);
 const members = new Map<string, Etcd2>();
 const waited = { timeoutMs: limitMs, clock: systemClock };
 
 async function start(...chosen: readonly ClusterMember[]): Promise<void> {
-  // Clients try again whenever a leader is missing: it may be missed soon.
+  // Use short timeouts to speed up failover. The clients retry whenever there is no leader.
   const often = ['-heartbeat-interval', '50', '-election-timeout', '500'];
   for (const { name, words } of chosen) members.set(name, spawnEtcd2([...words, ...often]));
   await Promise.all(chosen.map(({ url }) => settled(url)));
@@ -56,7 +59,7 @@ afterAll(async () => {
   await directory[Symbol.asyncDispose]();
 });
 
-/** Runs a client through the death of the leader; the client decides when it is done. */
+/** Runs a client to completion, and kills the leader partway through. */
 async function survive(rounds: number, program: string, ...words: string[]): Promise<Story> {
   const endpoints = plan.map((member) => member.url).join(',');
   const client = spawn(program, words, {
@@ -166,7 +169,7 @@ describe('while the leader of three members is killed', () => {
       const seen = story.lines.filter((line) => line.startsWith('seen '));
       expect(story.code).toBe(0);
       expect(story.stored).toEqual(story.acked);
-      // A write whose answer got lost is made again: the same line twice.
+      // A write whose response was lost is retried, so the watcher may print the same line twice.
       expect([...new Set(seen)]).toEqual(
         Array.from({ length: acks }, (_, i) => `seen /js/key${(i + 1) % 5} ${i + 1}`),
       );

@@ -1,5 +1,5 @@
-// Programs of the etcd 2 era against our cluster: etcdctl, the etcd proxy, and an etcd that takes
-// us for one of its own.
+// Runs etcd 2 era programs against a Corral cluster: etcdctl, the etcd proxy, and a real etcd that
+// is configured as a peer.
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -70,7 +70,7 @@ describe.runIf(etcdctlFound)('etcdctl', () => {
 
   it('watches', async () => {
     const watching = etcdctl('watch', '--recursive', '/watched');
-    // It has no way to say that it watches: write until it has seen something.
+    // etcdctl does not report when its watch is established, so keep writing until it sees an event.
     const done = watching.then(() => true);
     await poll(
       async () => {
@@ -144,7 +144,8 @@ describe.runIf(etcdFound)('a real etcd proxy', () => {
         },
         { what: 'the proxy', timeoutMs: 20_000, clock: systemClock },
       );
-      // This proxy holds the head of an answer back until there is a body: watch by index.
+      // The real proxy withholds response headers until there is a body, so watch from an index
+      // instead of waiting for them.
       const { headers } = await get(url, '/v2/keys?quorum=true');
       const next = Number(headers['x-etcd-index']) + 1;
       const watching = get(url, `/v2/keys/p?wait=true&waitIndex=${next}`);

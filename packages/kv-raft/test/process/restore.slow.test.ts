@@ -1,4 +1,5 @@
-// `etcdctl snapshot restore`: snapshots of this store and of a real etcd begin a new cluster.
+// Tests `etcdctl snapshot restore`, which seeds a new cluster from a snapshot of Corral or of a
+// real etcd.
 import {
   copyFileSync,
   existsSync,
@@ -31,14 +32,14 @@ function snapshot(...words: string[]): Promise<Ran> {
   return run(ownEtcdctl, ['snapshot', ...words], { ETCDCTL_API: '3' });
 }
 
-/** Does what etcdctl starts for a restore, without two processes for it. */
+/** Runs the restore command that etcdctl would spawn, but in this process. */
 async function restoreHere(path: string, ...flags: string[]): Promise<Ran> {
   let stderr = '';
   const code = await runRestore([...flags, path], (text) => (stderr += text));
   return { code, stdout: '', stderr };
 }
 
-/** Keys with a history that a compaction has cut, a lease, users. */
+/** Writes keys with a partly compacted history, a lease and a user. */
 async function fill(client: V3Client): Promise<void> {
   for (const value of ['1', '2', '3']) await client.call('put', { key: 'a', value });
   await client.call('leaseGrant', { id: 7n, ttl: 900 });
@@ -50,7 +51,7 @@ async function fill(client: V3Client): Promise<void> {
   await client.call('userGrantRole', { user: 'root', role: 'root' });
 }
 
-/** All that a client can see of it. */
+/** Reads everything that a client can observe of the data from `populateV3`. */
 async function seen(client: V3Client): Promise<unknown> {
   const everything = { key: '\0', rangeEnd: '\0' };
   const { header, kvs } = await client.call('range', everything);
@@ -103,7 +104,7 @@ async function startAll(
   return { members, [Symbol.asyncDispose]: end };
 }
 
-/** The values of all keys, by their paths. */
+/** Lists every key under a node as "path value". */
 function valuesIn({ key = '/', value, nodes = [] }: V2Node): readonly string[] {
   return [...(value === undefined ? [] : [`${key} ${value}`]), ...nodes.flatMap(valuesIn)];
 }
@@ -131,7 +132,7 @@ describe('a new cluster begins with all that there was', () => {
     await source.stop({ graceMs: 0 });
     const members = await planCluster(directory.path, ['x', 'y', 'z']);
 
-    // Those that restored it and those that begin with it by themselves are of one cluster.
+    // A restored member and members that use --initial-data must form one cluster.
     await restore(copy, members.slice(0, 1), members);
     await using cluster = await startAll(members, '--initial-data', copy);
 
@@ -173,9 +174,9 @@ describe('a new cluster begins with all that there was', () => {
     await writeForEtcd(join(directory.path, 'copy'), later, { ...tools, clock });
 
     using client = new V3Client(etcd.url);
-    // Directories are not imported, nor is their time.
+    // Directories are not imported, so a key inherits its directory's expiration.
     expect(readFileSync(path, 'utf8')).toMatch(/"lease":\{.*"below":\{"Value":"x","ExpireTime":"2/);
-    // Keys that expired while no cluster ran are not written anew.
+    // Keys that expired while no cluster was running are not exported.
     expect(readFileSync(join(later, 'v2-keys.json'), 'utf8')).not.toContain('"lease"');
     expect(files.hasV2Users).toBe(true);
     expect(await seen(client)).toEqual(whole.v3);
@@ -348,7 +349,7 @@ describe('a start or a restore', () => {
       to('bare'),
       `--wal-dir=${place('log')}`,
     );
-    // A member that has data reads no others: they need not be there any more.
+    // A member that already has data ignores --initial-data, so that path need not exist anymore.
     const log = new RecordingLog();
     const words = ['--enable-v3', '--wal-dir', place('log'), '--initial-data', place('none')];
     const member = await startOn(place('bare'), words, log);

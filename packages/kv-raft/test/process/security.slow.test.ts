@@ -1,5 +1,5 @@
-// What a running member gives away, and what it bears: files that others may not read, secrets that
-// appear nowhere, and clients that hold sockets without ever finishing.
+// Security tests for a running member: file permissions, secrets in its output, and clients that
+// hold connections without finishing their requests.
 import { readdirSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
@@ -26,7 +26,7 @@ async function start(umask = 0o022): Promise<Running> {
   return { member, url: plan!.url, folder };
 }
 
-/** Everything at and below a folder, with its permission bits. */
+/** Lists `path` and everything under it, with permission bits. */
 function modes(path: string): readonly (readonly [string, number])[] {
   const found = statSync(path);
   const own = [path, found.mode & 0o777] as const;
@@ -34,7 +34,7 @@ function modes(path: string): readonly (readonly [string, number])[] {
   return [own, ...readdirSync(path).flatMap((name) => modes(join(path, name)))];
 }
 
-/** Sends the beginning of a request, and nothing more. */
+/** Sends the start of a request and leaves the connection open. */
 async function half(url: string, text: string): Promise<Socket> {
   const { hostname, port } = new URL(url);
   const socket = connect({ host: hostname, port: Number(port) });
@@ -75,7 +75,7 @@ describe.runIf(canRun)('a member', () => {
       body: '{"Level":"DEBUG"}',
       headers: { 'Content-Type': formType },
     });
-    // Before the cluster has agreed on its version, auth is not there.
+    // The auth API is unavailable until the cluster has agreed on its version.
     await poll(
       async () => ((await get(url, '/v2/auth/enable')).status === 200 ? true : undefined),
       { clock: systemClock, what: 'the version of the cluster', timeoutMs: 20_000 },
@@ -132,7 +132,7 @@ describe.runIf(canRun)('a member', () => {
 
     expect(held.filter((socket) => socket.destroyed)).toEqual([]);
     expect([written.status, read.status]).toEqual([201, 200]);
-    // A request that is not whole has not happened.
+    // The incomplete PUT was not applied.
     expect(never.status).toBe(404);
   });
 });

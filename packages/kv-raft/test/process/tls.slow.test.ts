@@ -1,4 +1,5 @@
-// TLS of the built program: other tests of TLS run the sources, which load their modules otherwise.
+// Tests TLS in the built program. The other TLS tests run the sources, which load their modules
+// differently.
 import { readFileSync } from 'node:fs';
 import { Connections } from '@corral/etcd-client';
 import { makeAuthority, opensslFound } from '@corral/kit/testing';

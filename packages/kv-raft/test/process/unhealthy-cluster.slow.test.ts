@@ -1,5 +1,5 @@
-// The fate of changes of members while one of three is gone: the same with our etcd and, where it is
-// installed, with etcd 3.4.
+// Tests membership changes while one of three members is down. Corral's etcd must behave like etcd
+// 3.4, which is also tested if it is installed.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ import { cleanEnvironment, endChild, etcdFound } from '../support/programs.js';
 import { V3Client } from '../support/v3-client.js';
 
 const ownEtcd = join(import.meta.dirname, '../../bin/etcd.js');
-/** Longer than an election time-out. */
+/** Longer than the election timeout. */
 const silentMs = 2_500;
 const soon = { timeoutMs: 30_000, clock: systemClock };
 
@@ -48,13 +48,17 @@ function outcome(asked: Promise<unknown>): Promise<string> {
 
 let trials = 0;
 
-/** Adds a learner where nobody listens, and takes it back. One with the same address has the same id for a second. */
+/**
+ * Adds an unreachable learner and removes it again. Each call uses a new address, because members
+ * added with the same address within one second get the same ID.
+ */
 async function trial(client: V3Client): Promise<string> {
   trials += 1;
   const peerUrls = [`http://127.0.${Math.floor(trials / 250)}.${(trials % 250) + 1}:9`];
   const added = await outcome(client.call('memberAdd', { peerUrls, isLearner: true }));
   if (added !== 'done') return added;
-  // There may be one learner at a time: one that stays, as during an election, would refuse all others.
+  // Only one learner is allowed. If its removal failed, for example during an election, all later
+  // probes would be rejected.
   await poll(async () => (await removeLearners(client)) || undefined, {
     ...soon,
     what: 'the end of a learner',
@@ -74,7 +78,10 @@ function untilTrial(client: V3Client, wanted: string): Promise<true> {
   return poll(async () => ((await trial(client)) === wanted ? true : undefined), { ...soon, what });
 }
 
-/** Those that are left have noticed, and one of them leads: it may have been the other one before. */
+/**
+ * Waits until the survivors have noticed the loss and have a leader, since the stopped member may
+ * have been the leader.
+ */
 async function untilRefused(client: V3Client): Promise<void> {
   await untilTrial(client, 'unhealthy cluster');
   const write = () => client.call('put', { key: 'k', value: 'u' });
@@ -84,7 +91,7 @@ async function untilRefused(client: V3Client): Promise<void> {
   });
 }
 
-/** Through both APIs; `stopped` is the member that does not run. */
+/** Tries membership changes and writes through both APIs. `stopped` is the member that is down. */
 async function tell([a, b, gone]: readonly ClusterMember[], client: V3Client) {
   const members = await membersOf(a!.url);
   const idOf = ({ name }: ClusterMember): string => members.find((one) => one.name === name)!.id;
@@ -125,7 +132,7 @@ it('our etcd does, too, and counts a member that is paused until it has ended', 
   const { plan, started } = await startThree(startOurs);
   using asker = new V3Client(plan[0]!.url);
   await untilTrial(asker, 'done');
-  // What is on its way to a leader that is paused waits for it.
+  // Pause a follower, because requests to a paused leader would block.
   const { leader } = await asker.call('status', {});
   const leads = (await membersOf(plan[0]!.url)).find(({ id }) => BigInt(`0x${id}`) === leader);
   const first = plan.findIndex(({ name }) => name === leads?.name);

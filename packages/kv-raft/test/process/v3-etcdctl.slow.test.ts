@@ -1,4 +1,4 @@
-// etcdctl 3.4 against three members that serve the v3 API, one of which dies.
+// Runs etcdctl 3.4 against three members that serve the v3 API, one of which is killed.
 import { execFile } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ const run = promisify(execFile);
 const cluster = sharedCluster('--enable-v3');
 const { plan, processes } = cluster;
 
-/** What it prints; `members` are the members that it knows. */
+/** Runs etcdctl with `members` as its endpoints, and returns its stdout. */
 async function etcdctl(at: readonly ClusterMember[], ...words: string[]): Promise<string> {
   const endpoints = at.map(({ url }) => url).join(',');
   const env = cleanEnvironment({ ETCDCTL_API: '3' });
@@ -52,7 +52,7 @@ describe.runIf(etcdctlFound)('etcdctl 3.4', () => {
     const seen: unknown[] = [];
     for (const client of clients) {
       const { token } = await client.call('authenticate', { name: 'root', password });
-      // Some of them have yet to hear of it.
+      // Some members may not have seen the token yet.
       const lists = await Promise.all(clients.map((one) => one.call('userList', {}, { token })));
       seen.push(...lists.map(({ users }) => users));
     }

@@ -1,7 +1,8 @@
-// Plays sequences on a cluster of three, one after the other: each begins where the last one ended.
-// The member called a is the one that led at the beginning, and requests go to it (etcd loses a change
-// that another member asks for while its leader still applies the last one), or to the one that they
-// name by $urlb or $urlc. $ida and $peera are a member's id and peer URL, $new was added last.
+// Plays sequences on a three-member cluster, each starting in the state that the previous one left.
+// Member "a" is the initial leader. Requests go to it unless they name another member with $urlb or
+// $urlc, because etcd drops a change from another member while its leader is still applying the
+// previous one. $ida and $peera are a member's ID and peer URL, and $new is the member that was
+// added last.
 import { exchange, get, membersOf } from '../support/exchange.js';
 import type { Answer, ListedMember } from '../support/exchange.js';
 import { showShape } from './masks.js';
@@ -9,7 +10,7 @@ import type { Sequence } from './sequence.js';
 
 export class ClusterPlayer {
   readonly #url: string;
-  /** What stands in the file, and what it is here. */
+  /** Maps each placeholder in the sequence files to its actual value. */
   readonly #names: Map<string, string>;
 
   private constructor(url: string, names: Map<string, string>) {
@@ -17,7 +18,7 @@ export class ClusterPlayer {
     this.#names = names;
   }
 
-  /** `url` is that of any member of three. */
+  /** `url` is the client URL of any of the three members. */
   static async on(url: string): Promise<ClusterPlayer> {
     const members = await membersOf(url);
     const leader = JSON.parse((await get(url, '/v2/members/leader')).body) as ListedMember;
@@ -66,7 +67,10 @@ export class ClusterPlayer {
     return filled;
   }
 
-  /** The members in the order of their names: ids, which etcd sorts by, are new each time. */
+  /**
+   * Restores the placeholders and sorts the members, because etcd orders them by ID and IDs differ
+   * on every run.
+   */
   #shown({ body }: Answer): string {
     let shown = body.trimEnd();
     const texts = new Map([...this.#names].map(([name, text]) => [text, name]));

@@ -1,12 +1,12 @@
-// Answers as they are recorded: what changes from run to run is masked, indexes count from the
-// beginning of the sequence, and headers that every answer has are said in one word.
+// Normalizes responses for recording. Values that vary between runs are masked, indexes are
+// relative to the start of the sequence, and common headers are reduced to one word each.
 import type { Answer } from '../support/exchange.js';
 
-/** What the masks have to know of a sequence. */
+/** The run-specific values that are masked. */
 export type Scope = {
-  /** The store's index before the sequence. */
+  /** The store index before the sequence. */
   readonly base: number;
-  /** The sequence's own directory, "/s17x". */
+  /** The directory that the sequence works in, such as "/s17x". */
   readonly directory: string;
   readonly memberId: string;
   readonly peerUrl: string;
@@ -18,7 +18,7 @@ const types: Readonly<Record<string, string>> = {
   'text/html; charset=utf-8': 'html',
 };
 
-/** Headers that tell nothing, differ between any two servers, or are told in another way. */
+/** Headers that are uninformative, differ between any two servers, or are shown in another form. */
 const untold = new Set([
   'connection',
   'content-length',
@@ -32,7 +32,7 @@ const untold = new Set([
   'x-raft-term',
 ]);
 
-/** "201 json cluster index=+1 raft" and further headers as name=value. */
+/** Formats a head as, for example, "201 json cluster index=+1 raft", followed by other headers as name=value. */
 export function showHead({ status, headers }: Omit<Answer, 'body'>, scope: Scope): string {
   const words = [String(status)];
   const type = headers['content-type'];
@@ -48,10 +48,10 @@ export function showHead({ status, headers }: Omit<Answer, 'body'>, scope: Scope
   return [...words, ...more.sort()].join(' ');
 }
 
-/** One line; empty for no body. */
+/** Formats a body as one line. */
 export function showBody(body: string, scope: Scope): string {
   const masked = body
-    // First: the others then have a few bytes to look at, not two million.
+    // Collapse long runs first, so that the other patterns scan a few bytes instead of two million.
     .replace(/(.)\1{199,}/g, (run) => `{${run[0] ?? ''}*${run.length}}`)
     .replace(/"expiration":"[^"]*"/g, '"expiration":"*"')
     .replace(/"ttl":(-?\d+)/g, (_all, ttl: string) => `"ttl":${roughly(Number(ttl))}`)
@@ -66,7 +66,7 @@ export function showBody(body: string, scope: Scope): string {
   return named(masked, scope);
 }
 
-/** Types in place of values: {"a":string,"b":[number]}. */
+/** Replaces values with their types, as in {"a":string,"b":[number]}. */
 export function showShape(body: string): string {
   return shapeOf(JSON.parse(body));
 }
@@ -85,14 +85,14 @@ function named(text: string, scope: Scope): string {
     .replaceAll(scope.peerUrl, '$peer');
 }
 
-/** What is far from the indexes of this sequence is itself. */
+/** A number that is far from this sequence's indexes is left as is. */
 function relative(text: string, base: number): string {
   const value = Number(text);
   if (Math.abs(value - base) > 1_050) return text;
   return value < base ? `-${base - value}` : `+${value - base}`;
 }
 
-/** Seconds have passed since a ttl was given. */
+/** Rounds, because some seconds have passed since the TTL was set. */
 function roughly(ttl: number): string {
   return ttl < 100 ? '*' : String(Math.ceil(ttl / 100) * 100);
 }

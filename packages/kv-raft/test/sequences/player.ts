@@ -1,5 +1,5 @@
-// Plays sequences on a server, one after the other: each below a directory of its own, which is
-// removed afterwards, so that one server serves them all.
+// Plays request sequences against a server. Each sequence works in its own directory, which is
+// removed afterward, so that one server can serve them all.
 import { Agent } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { exchange, formType, get, open, parsed } from '../support/exchange.js';
@@ -11,10 +11,10 @@ import type { Sequence } from './sequence.js';
 
 type Watch = { readonly response: IncomingMessage; readonly lines: AsyncIterator<string> };
 
-/** Writes before the first sequence: its watchers can then ask for history that is gone. */
+/** The number of writes before the first sequence, so that watches can request history that has been cleared. */
 const writesBefore = 1_100;
 
-/** Requests beside those of the sequences need no connection of their own. */
+/** Setup and cleanup requests share their connections. */
 const agent = new Agent({ keepAlive: true });
 
 export class Player {
@@ -27,7 +27,7 @@ export class Player {
     this.#member = member;
   }
 
-  /** On a fresh cluster of one member, which gets some history first. */
+  /** `url` must be a fresh single-member cluster. Some history is written to it first. */
   static async on(url: string, { writes = writesBefore } = {}): Promise<Player> {
     const listed = JSON.parse((await get(url, '/v2/members')).body) as {
       readonly members: readonly [{ readonly id: string; readonly peerURLs: readonly [string] }];
@@ -43,7 +43,7 @@ export class Player {
     return new Player(url, { id, peerUrl: peerURLs[0] });
   }
 
-  /** The answers, step by step. */
+  /** Returns the response lines of each step. */
   async play(
     sequence: Sequence,
     options: { readonly skipMarked: boolean },
@@ -68,7 +68,7 @@ export class Player {
   }
 }
 
-/** One sequence while it is played. */
+/** The state of one sequence while it is played. */
 class Run {
   readonly #url: string;
   readonly #scope: Scope;
@@ -127,7 +127,7 @@ class Run {
     return [showHead(head, this.#scope)];
   }
 
-  /** The next line; what was left without a newline, or "(the end)". */
+  /** Returns the watch's next line, which may lack its newline, or "(the end)". */
   async #read(name: string): Promise<string> {
     const watch = this.#watches.get(name);
     if (watch === undefined) throw new Error(`no watch is called ${name}`);

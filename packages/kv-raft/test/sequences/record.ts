@@ -1,12 +1,12 @@
-// Records answers anew in a file of sequences.
+// Re-records the responses in a sequence file.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseSequences, renderSequences } from './sequence.js';
 import type { Sequence, Step } from './sequence.js';
 
-/** UPDATE_GOLDENS=1 records: what is marked from ours, all else from etcd where it is installed. */
+/** With UPDATE_GOLDENS=1, marked steps are recorded from Corral, and all others from etcd if it is installed. */
 export const recording = process.env['UPDATE_GOLDENS'] === '1';
 
-/** Takes the answers of the chosen steps from `actual`; the others stay as they are in the file. */
+/** Replaces the responses of the selected steps with those in `actual`. The other steps stay unchanged. */
 export function record(
   path: string,
   told: readonly Sequence[],

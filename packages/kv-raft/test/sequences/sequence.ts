@@ -1,19 +1,31 @@
-// Sequences of requests with their answers, as text. A file holds sequences apart by empty lines:
+// The text format of request sequences with their expected responses. Blank lines separate the
+// sequences in a file:
 //
-//   == a name that says what is shown
-//   ~ why ours answers better than etcd 3.4 (the next request is then not compared with etcd)
-//   > METHOD PATH [TYPE] BODY          TYPE is the Content-Type, [-] none; without it BODY is a form
-//   + Header: value                    more headers of the request
-//   201 json cluster index=+1 raft     the answer's head, then its body
+//   == a title that states the behavior
+//   ~ why Corral differs from etcd 3.4 (the next request is then not compared with etcd)
+//   > METHOD PATH [TYPE] BODY          TYPE is the Content-Type, [-] for none; the default is a form
+//   + Header: value                    an additional request header
+//   201 json cluster index=+1 raft     the response head, followed by its body
 //
-// "> watch NAME PATH" opens a watch, "> read NAME" waits for its next line, "> end NAME" for its
-// end, "> close NAME" leaves it, and "> shape METHOD PATH" shows a JSON answer's types in place of
-// its values. "@user:password" behind a path is Basic authorization, "@{…}" any other. "@" in a path is a directory of the sequence's own (at the start of the path with
-// /v2/keys before it), `$index` the last X-Etcd-Index and `$base` the one before the sequence,
-// `$name` the last key, `$id` and `$peer` the member's id and peer URL, `{a*3000}` three thousand.
+// Other steps:
+//
+//   > watch NAME PATH      opens a watch
+//   > read NAME            waits for its next line
+//   > end NAME             waits for its end
+//   > close NAME           disconnects from it
+//   > shape METHOD PATH    shows the types in a JSON response instead of the values
+//
+// Placeholders:
+//
+//   @user:password    after a path, Basic auth; @{…} gives any other Authorization header
+//   @                 in a path, the sequence's directory; at the start, prefixed with /v2/keys
+//   $index, $base     the last X-Etcd-Index, and the one before the sequence
+//   $name             the last key
+//   $id, $peer        the member's ID and peer URL
+//   {a*3000}          3,000 times the character a
 
 export type Step = {
-  /** Marks, the request, its headers. */
+  /** The `~` marks, the request line and its headers. */
   readonly asked: readonly string[];
   readonly answer: readonly string[];
 };
@@ -35,18 +47,18 @@ function renderSequence({ name, steps }: Sequence): string {
   return [`== ${name}`, ...steps.flatMap(({ asked, answer }) => [...asked, ...answer])].join('\n');
 }
 
-/** Ours is meant to differ from etcd 3.4 here. */
+/** Whether Corral intentionally differs from etcd 3.4 in this step. */
 export function isMarked(step: Step): boolean {
   return step.asked.some((line) => line.startsWith('~ '));
 }
 
-/** The same requests with other answers. */
+/** Returns the same sequence with other responses. */
 export function withAnswers(sequence: Sequence, answers: readonly (readonly string[])[]): Sequence {
   const steps = sequence.steps.map(({ asked }, i) => ({ asked, answer: answers[i] ?? [] }));
   return { name: sequence.name, steps };
 }
 
-/** Without the answers that etcd 3.4 does not give. */
+/** Blanks the responses in which Corral differs from etcd 3.4. */
 export function withoutMarked({ name, steps }: Sequence): Sequence {
   return {
     name,

@@ -1,4 +1,4 @@
-// A client that says nothing about itself.
+// A v3 caller without any metadata.
 import { Socket } from 'node:net';
 import type { Caller } from '../../src/api/v3/calls/callers.js';
 

@@ -1,14 +1,14 @@
-// What tests of the replicated state share.
+// Helpers for tests of the replicated state.
 import type { SnapshotInProgress } from '@corral/store';
 
-/** For an applier whose news nobody wants. */
+/** An `ApplyListener` that ignores all events. */
 export const nobody = {
   onRequest: () => undefined,
   onMembership: () => undefined,
   onClusterData: () => undefined,
 };
 
-/** The chunks of a snapshot, each of about `chunkBytes`. */
+/** Returns a snapshot as chunks of about `chunkBytes` each. */
 export function snapshotOf(
   from: { beginSnapshot(): SnapshotInProgress },
   chunkBytes = 64,

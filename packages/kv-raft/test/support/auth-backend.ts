@@ -1,17 +1,17 @@
-// A backend whose writes take effect at once, with a way in for what others write in between.
+// A fake backend whose writes take effect immediately, with a hook for injecting concurrent writes.
 import { Store } from '@corral/store';
 import type { Command } from '@corral/store';
 import { AuthState } from '../../src/auth/auth-state.js';
 import type { Backend, RequestFailure } from '../../src/member/backend.js';
 
 export type AuthBackend = Pick<Backend, 'auth' | 'store' | 'write' | 'readBarrier'> & {
-  /** Runs before each write that is asked of the backend; undefined: nothing. */
+  /** Called before each `write`. */
   before: ((command: Command) => void) | undefined;
-  /** What every write and read is answered with, if anything. */
+  /** If set, every write and read barrier fails with this error. */
   failure: RequestFailure | undefined;
-  /** Paths of the writes that were asked. */
+  /** The paths passed to `write`. */
   readonly written: string[];
-  /** A write as another member's request brings it. */
+  /** Applies a write as if it came from another member. */
   apply(command: Command): void;
 };
 
@@ -47,7 +47,7 @@ export function authBackend(): AuthBackend {
   return backend;
 }
 
-/** The command that sets a file, permanently. */
+/** Builds a command that sets a key without a TTL. */
 export function setFile(path: string, value: string): Command & { readonly kind: 'set' } {
   return { kind: 'set', path, value, dir: false, expiration: undefined, refresh: false };
 }

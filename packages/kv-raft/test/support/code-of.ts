@@ -1,6 +1,4 @@
-// Names an error by its code.
-
-/** What `run` throws, by its code; 'no error' when it does not. */
+/** Returns the code of the error that `run` throws, or 'no error'. */
 export function codeOf(run: () => unknown): string {
   try {
     run();

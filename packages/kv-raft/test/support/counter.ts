@@ -1,5 +1,6 @@
-// A small machine in the place of that of the v3 API: commands of type 1 add their first byte, those of type 2
-// take as many parts for it. It remembers the terms, which only the log can have told it.
+// A small state machine that replaces the v3 one in tests. A type 1 command adds its first byte to
+// the total, and a type 2 command does so in that many steps. It also records the entries' terms,
+// which it can only learn from the log.
 import type { Entry } from '@corral/raft';
 import type { SnapshotInProgress } from '@corral/store';
 import { LongCommand } from '../../src/member/machine.js';
@@ -45,7 +46,7 @@ export class Counter implements Machine {
     return this.#add(amount, term);
   }
 
-  /** One byte a chunk. */
+  /** Produces one byte per chunk. */
   beginSnapshot(): SnapshotInProgress {
     let rest: Buffer = Buffer.from(JSON.stringify(this.content));
     return {

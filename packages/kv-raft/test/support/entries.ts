@@ -1,4 +1,4 @@
-// Log entries, identities and other small values that many tests need.
+// Log entries, identities and other small values that many tests share.
 import type { Entry, HardState } from '@corral/raft';
 import { encodeChangeContext } from '../../src/member/members.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
@@ -11,12 +11,12 @@ export function entry(index: number, term: number, text = `entry ${index} of ter
   return { index, term, kind: 'command', data: Buffer.from(text), change: undefined };
 }
 
-/** Contiguous entries of one term. */
+/** Builds the entries `first` to `last`, all in one term. */
 export function entries(first: number, last: number, term: number): Entry[] {
   return Array.from({ length: last - first + 1 }, (_, i) => entry(first + i, term));
 }
 
-/** The entry that adds a member which listens on http://ID:2380. */
+/** Builds an entry that adds a member with the peer URL http://ID:2380. */
 export function memberEntry(index: number, node: string): Entry {
   const context = encodeChangeContext({
     peerUrls: [`http://${node}:2380`],
@@ -27,13 +27,13 @@ export function memberEntry(index: number, node: string): Entry {
   return { index, term: 1, kind: 'membership', data: new Uint8Array(0), change };
 }
 
-/** The entry that removes a member. */
+/** Builds an entry that removes a member. */
 export function removal(index: number, node: string): Entry {
   const { change, ...entry } = memberEntry(index, node);
   return { ...entry, change: change && { ...change, kind: 'remove' } };
 }
 
-/** A command of the v3 API, for a Counter. */
+/** Builds an entry with a v3 command for a `Counter`. */
 export function ofV3(index: number): Entry {
   const data = encodeRequest({ session: 7, sequence: index, low: 1 }, { kind: 'v3', ...add(1) });
   return { index, term: 1, kind: 'command', data, change: undefined };
@@ -43,7 +43,7 @@ export function hard(term: number, commit = 0, vote?: string): HardState {
   return { term, vote, commit };
 }
 
-/** An entry that sets `key` on behalf of a client. */
+/** Builds an entry for a client request that sets `key`. */
 export function setEntry(
   index: number,
   key: string,
@@ -62,7 +62,7 @@ export function setEntry(
   return { index, term: 1, kind: 'command', data, change: undefined };
 }
 
-/** "index.term" of each entry, and its text: enough to compare logs by. */
+/** Formats each entry as "index.term text", for comparing logs. */
 export function texts(log: readonly Entry[]): string[] {
   return log.map(({ index, term, data }) => `${index}.${term} ${Buffer.from(data).toString()}`);
 }

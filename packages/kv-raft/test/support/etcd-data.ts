@@ -1,5 +1,5 @@
-// What the tests write into a real etcd, and what it serves then, to compare with what we make of its
-// files.
+// Writes v2 test data to a real etcd and reads back what it serves, so that tests can compare that
+// with what Corral imports from etcd's files.
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -11,7 +11,7 @@ import { exchange, form, get } from './exchange.js';
 import type { V2Answer, V2Node } from './exchange.js';
 import { singleMemberWords, start } from './member.js';
 
-/** Starts a member of ours with a data directory that somebody else may have written. */
+/** Starts a Corral member on a data directory that etcd may have written. */
 export function startOn(
   dataDir: string,
   words: readonly string[] = [],
@@ -22,7 +22,7 @@ export function startOn(
 
 export type Served = {
   readonly index: number;
-  /** All keys, without the ttl, which runs, and with expirations to the second. */
+  /** All keys, without their constantly changing TTLs, and with expiration times truncated to seconds. */
   readonly tree: V2Node;
 };
 
@@ -33,7 +33,10 @@ export async function served(url: string): Promise<Served> {
   return { index: Number(answer.headers['x-etcd-index']), tree };
 }
 
-/** Every kind of write, `rounds` times ten plain ones among them; users and roles; a key that expires. */
+/**
+ * Performs every kind of write, including `rounds` * 10 simple sets. Also creates users, roles and
+ * a key that expires.
+ */
 export async function fill(url: string, rounds: number): Promise<void> {
   const put = (key: string, body: string): Promise<unknown> => {
     return form(url, 'PUT', `/v2/keys/${key}`, body);
@@ -68,7 +71,7 @@ export async function fill(url: string, rounds: number): Promise<void> {
   await put('last', 'value=write');
 }
 
-/** All files below a folder, each with the checksum of its bytes. */
+/** Returns the checksum of every file under `dir`, by relative path. */
 export function checksums(folder: string): Readonly<Record<string, string>> {
   const names = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -77,7 +80,10 @@ export function checksums(folder: string): Readonly<Record<string, string>> {
   return Object.fromEntries(names.sort().map((path) => [path.slice(folder.length), sum(path)]));
 }
 
-/** A data directory in one small file: the reserved space of the log is left out. */
+/**
+ * A data directory packed into one small file, without the WAL's preallocated space. `served` is
+ * what etcd returned for it.
+ */
 type Fixture = { readonly served: Served; readonly files: Readonly<Record<string, string>> };
 
 const fixturePath = join(import.meta.dirname, '../fixtures/etcd-3.4.json');
@@ -94,7 +100,7 @@ export function writeFixture(dataDir: string, found: Served): void {
   writeFileSync(fixturePath, `${JSON.stringify(fixture, undefined, 1)}\n`);
 }
 
-/** Lays the fixture out as a data directory; gives what the real etcd served of it. */
+/** Unpacks the fixture into `dataDir`, and returns the state that the real etcd served from it. */
 export function layFixture(dataDir: string): Served {
   const fixture = JSON.parse(readFileSync(fixturePath, 'utf8')) as Fixture;
   for (const [name, text] of Object.entries(fixture.files)) {

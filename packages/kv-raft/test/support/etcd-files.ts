@@ -1,4 +1,5 @@
-// Data directories as etcd 2.3 and 3.4 write them, for cases that a real one is not led into easily.
+// Builds data directories in the formats of etcd 2.3 and 3.4, for cases that are hard to produce
+// with a real etcd.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { extendCrc32c } from '@corral/kit';
@@ -22,7 +23,7 @@ export type V2Request = {
   readonly time?: number;
 };
 
-/** etcdserverpb.Request: all fields are there, but those that may be missing. */
+/** Encodes an etcdserverpb.Request. All fields are written, except for optional ones that are unset. */
 export function v2Request(request: V2Request): Buffer {
   const { method, path = '', value = '', dir = false, recursive = false } = request;
   const { prevExist, prevValue = '', prevIndex = 0, refresh, expiration = 0, time = 0 } = request;
@@ -48,7 +49,7 @@ export function v2Request(request: V2Request): Buffer {
   });
 }
 
-/** A raftpb.ConfChange; 0 adds, 1 removes, 2 updates. */
+/** Encodes a raftpb.ConfChange. `type` is 0 for add, 1 for remove and 2 for update. */
 export function memberChange(type: number, id: bigint, peerUrl = '', more = ''): Buffer {
   const context = `{"id":${id},"peerURLs":[${JSON.stringify(peerUrl)}],"name":""${more}}`;
   return message({ 1: 1, 2: type, 3: id, 4: type === 1 ? undefined : context });
@@ -56,7 +57,7 @@ export function memberChange(type: number, id: bigint, peerUrl = '', more = ''):
 
 export type LogEntry = { readonly type?: number; readonly data: Buffer };
 
-/** One log file after another. Version 3 pads records to 8 bytes, and reserves space behind them. */
+/** Writes a sequence of WAL files. Version 3 pads records to 8 bytes, and preallocates space after them. */
 export class EtcdLogWriter {
   readonly files = new Map<string, Buffer>();
   readonly #padded: boolean;
@@ -72,7 +73,7 @@ export class EtcdLogWriter {
     this.cut();
   }
 
-  /** Begins the next file. */
+  /** Starts the next WAL file. */
   cut(): void {
     this.#name = segmentName(this.files.size, this.files.size === 0 ? 0 : this.#index + 1);
     this.files.set(this.#name, Buffer.alloc(0));
@@ -91,7 +92,7 @@ export class EtcdLogWriter {
     this.record(3, this.#hardState);
   }
 
-  /** The next entry gets this index: another leader overwrites what is there. */
+  /** Makes `index` the index of the next entry, as when a new leader overwrites the log. */
   goBackTo(index: number): void {
     this.#index = index - 1;
   }
@@ -105,7 +106,7 @@ export class EtcdLogWriter {
     this.files.set(this.#name, Buffer.concat([this.files.get(this.#name)!, bytes]));
   }
 
-  /** Writes the member's folder below `dataDir`. */
+  /** Writes the `member` directory under `dataDir`. */
   write(dataDir: string, snapshots: Readonly<Record<string, Buffer>> = {}): void {
     const put = (folder: string, files: Iterable<readonly [string, Buffer]>): void => {
       mkdirSync(join(dataDir, 'member', folder), { recursive: true });
@@ -122,7 +123,7 @@ export class EtcdLogWriter {
   }
 }
 
-/** A snapshot file whose store is `store` as JSON. */
+/** Encodes a snapshot file that contains `store` as JSON. */
 export function snapshotFile(index: number, term: number, store: unknown): Buffer {
   const meta = message({ 1: message({ 1: 1 }), 2: index, 3: term });
   const data = message({ 1: JSON.stringify(store), 2: meta });

@@ -1,4 +1,4 @@
-// The built etcd2 as a process of its own.
+// Runs the built etcd2 program as a child process.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,11 +17,11 @@ export type Etcd2 = AsyncDisposable & {
   readonly child: ChildProcess;
   readonly stdout: () => string;
   readonly stderr: () => string;
-  /** What was logged so far. */
+  /** Returns the lines logged so far. */
   readonly log: () => readonly LogLine[];
-  /** Waits for a line of the log. */
+  /** Waits for a log line that contains `text`. */
   logged(text: string): Promise<LogLine>;
-  /** Waits for the end: the code, or the signal's name. */
+  /** Waits for the process to exit, and returns the exit code or the signal name. */
   ended(): Promise<number | NodeJS.Signals>;
 };
 
@@ -67,7 +67,10 @@ export function spawnEtcd2(
   };
 }
 
-/** For `await using`: they end before what was made earlier goes, such as their folder. */
+/**
+ * Groups resources for `await using`, so that they are disposed of before those declared earlier,
+ * such as their directory.
+ */
 export function ending(all: readonly AsyncDisposable[]): AsyncDisposable {
   return {
     async [Symbol.asyncDispose]() {
@@ -77,13 +80,13 @@ export function ending(all: readonly AsyncDisposable[]): AsyncDisposable {
 }
 
 export type SharedCluster = {
-  /** With the data of each member below its name. */
+  /** Contains each member's data directory, named after the member. */
   folder: string;
   readonly plan: ClusterMember[];
   readonly processes: Etcd2[];
 };
 
-/** Three processes for all tests of a file, from the first one on: before, there are none. */
+/** Starts three etcd2 processes that all tests of a file share. The result is empty until `beforeAll` has run. */
 export function sharedCluster(...more: readonly string[]): SharedCluster {
   const cluster: SharedCluster = { folder: '', plan: [], processes: [] };
   const { plan, processes } = cluster;
@@ -111,7 +114,7 @@ export type ClusterMember = {
   readonly words: readonly string[];
 };
 
-/** Flags of the members of a static cluster on ports that are free now. */
+/** Builds the flags for the members of a static cluster, on ports that are currently free. */
 export async function planCluster(
   directory: string,
   names: readonly string[],

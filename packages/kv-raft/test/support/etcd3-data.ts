@@ -1,5 +1,6 @@
-// Data folders of etcd 3.5 and later with keys of the v3 API: what the tests write there, what is to be read of it
-// here, and the recorded folders that stand in for an etcd that a machine lacks.
+// Helpers for data directories of etcd 3.5 and later that contain v3 keys: writing test data,
+// reading it back from etcd or after an import, and recorded directories for machines without that
+// etcd version.
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -15,12 +16,12 @@ import { V3Client } from './v3-client.js';
 
 const all = { key: '\0', rangeEnd: '\0' };
 
-/** What an etcd has of the v3 API, as it says itself. */
+/** The v3 state of an etcd, as its API reports it. */
 export type Recorded = {
   readonly revision: number;
-  /** With value, revisions, version and lease. */
+  /** Each key with its value, revisions, version and lease. */
   readonly keys: readonly string[];
-  /** Those before the last change. */
+  /** The keys at the previous revision. */
   readonly past: readonly string[];
   readonly leases: readonly string[];
   readonly users: readonly string[];
@@ -41,7 +42,7 @@ function lineOf(kv: Stored): string {
   return [key, value, createRevision, modRevision, version, lease].join(' ');
 }
 
-/** Writes all kinds of data, among them some behind a compaction, and asks for them. Users are switched on last. */
+/** Writes every kind of data, some of it after a compaction, and returns the resulting state. Enables auth last. */
 export async function fillV3(url: string): Promise<Recorded> {
   using client = new V3Client(url);
   await client.call('leaseGrant', { id: 7n, ttl: 5_000 });
@@ -72,7 +73,7 @@ export async function fillV3(url: string): Promise<Recorded> {
   return served;
 }
 
-/** As root, where there are users. */
+/** Reads the state as root, from an etcd that has auth enabled. */
 export async function servedV3(url: string): Promise<Recorded> {
   using client = new V3Client(url);
   const { token } = await client.call('authenticate', { name: 'root', password: 'pw' });
@@ -99,10 +100,10 @@ async function askAll(
   };
 }
 
-/** What is read here besides: users are on, and passwords are known by their hashes. */
+/** The extra fields expected from `readImportedState`: auth is enabled, and the password is a bcrypt hash. */
 export const guarded = { isGuarded: true, hash: expect.stringMatching(/^\$2[aby]\$/) as string };
 
-/** The same of what was read here. */
+/** Reads the same state from the state machine that the data was imported into. */
 export function recordedOf({ store, auth }: V3Machine): Recorded & {
   readonly isGuarded: boolean;
   readonly hash: string;
@@ -124,7 +125,7 @@ export function recordedOf({ store, auth }: V3Machine): Recorded & {
   };
 }
 
-/** Runs a real etcd while `use` works with it, then ends it by `signal`; gives its data folder. */
+/** Runs a real etcd for the duration of `use`, then stops it with `signal`. Returns its data directory. */
 export async function withEtcd(
   program: string,
   folder: string,
@@ -163,7 +164,7 @@ async function leads(url: string): Promise<true | undefined> {
   return answer?.ok === true ? true : undefined;
 }
 
-/** "3.5" */
+/** Returns the major and minor version of `program`, such as "3.5". */
 export function lineOfRelease(program: string): string {
   const { stdout } = spawnSync(program, ['--version'], {
     env: cleanEnvironment(),
@@ -182,7 +183,7 @@ export const recordedReleases = readdirSync(fixtures).flatMap((name) => {
 
 type Fixture = { readonly served: Recorded; readonly files: Readonly<Record<string, string>> };
 
-/** Reserved space at the end of the log is left out. */
+/** Saves a data directory as a fixture, without the preallocated space at the end of the WAL. */
 export function recordFolder(release: string, dataDir: string, served: Recorded): void {
   const files = Object.keys(checksums(dataDir))
     .filter((name) => !name.endsWith('.tmp'))

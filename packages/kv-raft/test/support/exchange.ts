@@ -1,4 +1,4 @@
-// HTTP requests to a member, and what the v2 API responds.
+// Helpers for sending HTTP requests to a member, and the types of v2 API responses.
 import { exchange } from '@corral/etcd-client/testing';
 import type { Answer } from '@corral/etcd-client/testing';
 
@@ -11,7 +11,7 @@ export function get(baseUrl: string, path: string): Promise<Answer> {
   return exchange(baseUrl, { method: 'GET', path });
 }
 
-/** A request with a form as its body. */
+/** Sends a request with a form-encoded body. */
 export function form(
   baseUrl: string,
   method: string,
@@ -21,7 +21,6 @@ export function form(
   return exchange(baseUrl, { method, path, headers: { 'Content-Type': formType }, body });
 }
 
-/** What the v2 API answers, parsed. */
 export function parsed(answer: Answer): V2Answer {
   return JSON.parse(answer.body) as V2Answer;
 }
@@ -33,7 +32,7 @@ export type ListedMember = {
   readonly clientURLs: readonly string[];
 };
 
-/** The members that the one at `url` knows. */
+/** Lists the members as the member at `url` sees them. */
 export async function membersOf(url: string): Promise<readonly ListedMember[]> {
   const { body } = await get(url, '/v2/members');
   return (JSON.parse(body) as { readonly members: readonly ListedMember[] }).members;

@@ -1,22 +1,22 @@
-// A hasher whose "hash" is the password in plain sight, and which answers when a test lets it.
+// A fake password hasher. Its "hash" is just the hex-encoded password, and tests can delay its results.
 import type { PasswordHasher } from '../../src/auth/hasher.js';
 
 const settings = '$2a$10$';
 
-/** What the fake makes of a password: of a hash's form, so that it is taken for one. */
+/** Returns the fake hash of a password. It has the format of a bcrypt hash, so that it is accepted as one. */
 export function fakeHash(password: string): string {
   return `${settings}${Buffer.from(password).toString('hex').padEnd(53, '.').slice(0, 53)}`;
 }
 
 export class FakeHasher implements PasswordHasher {
-  /** What was asked, in order. */
+  /** The passwords passed to the hasher, in order. */
   readonly asked: string[] = [];
   closed = false;
-  /** Undefined: too much to do. */
+  /** Set to undefined to simulate an overloaded hasher. */
   answer: 'hash' | undefined = 'hash';
   #held: (() => void)[] | undefined;
 
-  /** From now on answers wait for `release`. */
+  /** Delays all results until `release` is called. */
   hold(): void {
     this.#held = [];
   }

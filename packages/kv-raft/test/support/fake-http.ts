@@ -1,4 +1,4 @@
-// A server whose answers a test writes, and that remembers what it was asked.
+// An HTTP server with scripted responses, which records the requests that it receives.
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { once } from 'node:events';
@@ -10,11 +10,14 @@ export type FakeAnswer = {
 };
 export type FakeHttp = AsyncDisposable & {
   readonly url: string;
-  /** "METHOD path body", in order. */
+  /** Each request as "METHOD path body", in order. */
   readonly asked: string[];
 };
 
-/** `respond` gets the request as it stands in `asked`; undefined = no answer, ever. */
+/**
+ * `respond` receives the request in the format of `requests`. If it returns undefined, the server
+ * never responds.
+ */
 export async function fakeHttp(
   answer: (asked: string) => FakeAnswer | undefined,
 ): Promise<FakeHttp> {

@@ -1,4 +1,4 @@
-// Processes that hold a folder, or did so once, for tests of who gets it next.
+// Helpers for tests of the directory lock, which simulate current and former lock holders.
 import { EventEmitter } from 'node:events';
 import { linkSync, symlinkSync } from 'node:fs';
 import net, { createServer } from 'node:net';
@@ -7,19 +7,22 @@ import { join } from 'node:path';
 import type { ManualClock } from '@corral/kit/testing';
 import { replace } from './replace.js';
 
-/** The remains of a killed process: its claim, and a socket where nobody listens. Its sign's name. */
+/**
+ * Creates the stale lock of a killed process: the holder symlink, and a socket that nothing listens
+ * on. Returns the socket's file name.
+ */
 export async function leaveDead(folder: string, name = 'dead'): Promise<string> {
   const sign = `.corral-lock.7.1.${name}.socket`;
   const server = createServer().listen(join(folder, 'live'));
   await new Promise((resolve) => server.once('listening', resolve));
-  // Closing removes the name that it was given, not this one.
+  // Closing the server unlinks only the path that it listened on, so this hard link survives.
   linkSync(join(folder, 'live'), join(folder, sign));
   await new Promise((resolve) => server.close(resolve));
   symlinkSync(sign, join(folder, '.corral-lock.holder'));
   return sign;
 }
 
-/** Until the test ends no socket can be made, as on many file systems that machines share. */
+/** Makes socket creation fail for the rest of the test, as it does on many network file systems. */
 export function withoutSockets(): void {
   replace(net, 'createServer', () => () => {
     const server = new EventEmitter();
@@ -28,7 +31,7 @@ export function withoutSockets(): void {
   });
 }
 
-/** What becomes of `work` as time passes; `onStep` comes every quarter of a second of it. */
+/** Advances `clock` in steps of 250 ms until `work` settles, and calls `onStep` before each step. */
 export async function passing<T>(
   clock: ManualClock,
   work: Promise<T>,

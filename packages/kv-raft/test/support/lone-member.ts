@@ -1,5 +1,6 @@
-// One whole member, a1 of a1, b2 and c3, whose peers and disk the test plays: what it tells its transport and its
-// core is recorded, and time passes only when the test says so.
+// Runs one complete member, a1 in a cluster of a1, b2 and c3, while the test acts as its peers and
+// its disk. Records the member's calls to its transport and its core. Time advances only when the
+// test advances it.
 import { onTestFinished } from 'vitest';
 import type { ManualClock } from '@corral/kit/testing';
 import { RaftNode } from '@corral/raft';
@@ -11,7 +12,7 @@ import { hard, memberEntry } from './entries.js';
 import { MemoryStorage } from './memory-storage.js';
 import { TestCluster, turns } from './test-cluster.js';
 
-/** What the core is told of the links to other members. */
+/** A Raft core that records what it is told about peer connections and snapshots. */
 class ToldCore extends RaftNode {
   readonly told: string[] = [];
 
@@ -31,7 +32,7 @@ class ToldCore extends RaftNode {
   }
 }
 
-/** Its leader, unless it leads itself. */
+/** The leader, unless the test makes the member itself lead. */
 const leader = 'b2';
 export const firstMembers: readonly Entry[] = [leader, 'a1', 'c3'].map((id, i) =>
   memberEntry(i + 1, id),
@@ -46,7 +47,7 @@ export class LoneMember implements Transport {
   readonly server: EtcdServer;
   readonly fatal: readonly unknown[];
   readonly sent: Sent[] = [];
-  /** Each list of peers that it has wanted. */
+  /** Every peer list that the member has passed to `setPeers`. */
   readonly peers: (readonly PeerAddress[])[] = [];
   readonly levels: number[] = [];
   removed: readonly NodeId[] = [];
@@ -54,7 +55,7 @@ export class LoneMember implements Transport {
   readonly #up = new Set<NodeId>();
   #core: ToldCore | undefined;
 
-  /** `entries` are in its log, and `commit` of them applied. */
+  /** Starts with `entries` in the log, of which the first `commit` are applied. */
   constructor(
     options: Partial<EtcdServerOptions> = {},
     entries = firstMembers,
@@ -73,12 +74,12 @@ export class LoneMember implements Transport {
     onTestFinished(() => server.close());
   }
 
-  /** What the core was told since the last call. */
+  /** Returns and clears the reports that the core has received. */
   told(): string[] {
     return this.#core?.told.splice(0) ?? [];
   }
 
-  /** Of one kind, since the last call. */
+  /** Returns the messages of one kind sent since the last call, and discards the others. */
   take<Kind extends Sent['kind']>(kind: Kind): Extract<Sent, { readonly kind: Kind }>[] {
     const isOfKind = (message: Sent): message is Extract<Sent, { readonly kind: Kind }> =>
       message.kind === kind;
@@ -97,13 +98,13 @@ export class LoneMember implements Transport {
     await turns();
   }
 
-  /** Both peers are there, and the first one leads. */
+  /** Connects both peers, and makes b2 the leader. */
   async follows(term = 5): Promise<void> {
     for (const id of [leader, 'c3']) if (!this.#up.has(id)) await this.up(id);
     await this.hears({ kind: 'heartbeat', term, readRound: 0, commit: 0 });
   }
 
-  /** Its leader asks it to lead, and votes for it; nobody has answered its first entry yet. */
+  /** Makes the member the leader by a leadership transfer from b2. No peer has acknowledged its first entry yet. */
   async leads(term = 5): Promise<void> {
     await this.follows(term);
     await this.hears({ kind: 'timeoutNow', term });
@@ -115,7 +116,7 @@ export class LoneMember implements Transport {
     await turns();
   }
 
-  /** The leader's next entries, of which the first `commit` of the log are committed. */
+  /** Delivers an append from the leader, with `commit` as its commit index. */
   async gets(entries: readonly Entry[], commit = 0, term = 5): Promise<void> {
     const prevIndex = (entries[0]?.index ?? 1) - 1;
     const prevTerm = prevIndex <= firstMembers.length ? 1 : term;

@@ -1,4 +1,4 @@
-// A member inside the test process: the real server on ports from 0, below a directory of its own.
+// Runs a real member inside the test process, on ephemeral ports and in its own temporary directory.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ import { exchange } from './exchange.js';
 
 export type TestMember = AsyncDisposable & {
   readonly url: string;
-  /** All that it listens on for clients; the first is `url`. */
+  /** All client URLs that the member listens on. The first is `url`. */
   readonly clientUrls: readonly string[];
   readonly peerUrl: string;
   readonly memberId: string;
@@ -24,13 +24,13 @@ export type TestMember = AsyncDisposable & {
   readonly levels: string[];
 };
 
-/** A directory that goes with the test. */
+/** Creates a temporary directory that is removed on disposal. */
 export async function temporaryDirectory(): Promise<AsyncDisposable & { readonly path: string }> {
   const path = await mkdtemp(join(tmpdir(), 'corral-kv-'));
   return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
 }
 
-/** What startMember takes, for words of the command line. */
+/** Builds the options for `startMember` from command-line arguments. */
 export function startOptions(
   words: readonly string[],
   log: RecordingLog,
@@ -55,7 +55,7 @@ export function startOptions(
   };
 }
 
-/** Starts what these words of the command line say, which has to be a member. */
+/** Starts a member from command-line arguments. Throws if it starts as a proxy instead. */
 export async function start(
   words: readonly string[],
   log = new RecordingLog(),
@@ -67,7 +67,10 @@ export async function start(
   return started;
 }
 
-/** Flags of a member whose ports come from 0. `peerUrl` is only a name here: nobody dials it. */
+/**
+ * Returns the flags for a single member on ephemeral ports. `peerUrl` only identifies the member,
+ * and is never dialed.
+ */
 export function singleMemberWords(dataDir: string, peerUrl = 'http://127.0.0.1:2380'): string[] {
   return [
     '--name',
@@ -87,7 +90,7 @@ export function singleMemberWords(dataDir: string, peerUrl = 'http://127.0.0.1:2
   ];
 }
 
-/** Starts a cluster of one and waits until it has written all that a start writes. */
+/** Starts a single-member cluster, and waits for its startup writes. */
 export async function startSingleMember(
   words: readonly string[] = [],
   program: Program = etcd2,
@@ -112,7 +115,10 @@ export async function startSingleMember(
   };
 }
 
-/** A member for all tests of the file or block, from the first one on: before, it has no fields. */
+/**
+ * Starts a member that all tests of the file or `describe` block share. The result is empty until
+ * `beforeAll` has run.
+ */
 export function sharedMember(words: readonly string[] = [], program: Program = etcd2): TestMember {
   const member = {} as TestMember;
   beforeAll(async () => {
@@ -127,7 +133,7 @@ async function end(started: RunningMember, directory: AsyncDisposable): Promise<
   await directory[Symbol.asyncDispose]();
 }
 
-/** A fresh member writes three times: its membership, its attributes, the cluster's version. */
+/** Waits for the three writes of a new member: its membership, its attributes and the cluster version. */
 export async function settled(url: string): Promise<void> {
   await poll(
     async () => {

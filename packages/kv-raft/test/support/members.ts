@@ -1,4 +1,4 @@
-// Members on a disk of the test's own: created, opened, closed, opened again.
+// Helpers for creating, opening and writing to a member's data directory on a test disk.
 import { silentLogger } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
@@ -44,7 +44,7 @@ export async function open(
   return openMember(options(fs, more), () => undefined);
 }
 
-/** A member that has just begun, on a disk in memory. */
+/** Creates and opens a new member's storage on an in-memory disk. */
 export async function openNew(
   member: Parameters<typeof create>[1] = {},
   more: Partial<DataDirOptions> = {},
@@ -77,7 +77,7 @@ export async function snapshot(
   await storage.commitSnapshot(full);
 }
 
-/** Takes over a snapshot of the leader in the place of the whole log. */
+/** Installs a snapshot from the leader, which replaces the entire log. */
 export async function install(
   storage: FileStorage,
   meta: { readonly index: number; readonly term: number },
@@ -90,7 +90,7 @@ export async function install(
   await storage.save({ runs: [], hardState: undefined, installed });
 }
 
-/** The text of a recovered snapshot. */
+/** Returns the content of the recovered snapshot as text. */
 export function snapshotText(recovered: RecoveredState): string | undefined {
   const { snapshot: found } = recovered;
   if (found === undefined) return undefined;

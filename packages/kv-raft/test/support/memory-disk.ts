@@ -1,7 +1,8 @@
-// A disk in memory that knows what is durable. Writes and directory changes count only when their
-// file or directory was synced; a crash keeps or loses the rest sector by sector, as real disks do.
-// Every changing operation passes `intercept`, which may throw: that is how a test stops the machine
-// at the n-th operation or lets one call fail with an errno.
+// An in-memory disk that tracks what is durable. Writes and directory changes become durable only
+// when their file or directory is synced. A crash keeps or loses the rest sector by sector, as on a
+// real disk.
+// Every mutating operation calls `intercept`. A test can throw from it to stop the machine at the
+// nth operation, or to fail one call with an errno.
 import { basename, dirname } from 'node:path';
 import type { Prng } from '@corral/kit';
 import { contentOf } from '../../src/disk/disk-fs.js';
@@ -12,23 +13,23 @@ export const sectorBytes = 512;
 export type Operation = {
   readonly kind: 'create' | 'write' | 'sync' | 'rename' | 'remove' | 'mkdir' | 'syncDirectory';
   readonly path: string;
-  /** Of a write. */
+  /** The size of a write. */
   readonly bytes?: number;
 };
 
-/** What stops with the process stays in the system's cache; what stops with the power is lost. */
+/** After a process crash, unsynced data survives in the page cache. After a power failure, it is lost. */
 export type CrashKind =
   | { readonly kind: 'process' }
-  /** Nothing that was not synced is there. */
+  /** All unsynced data is lost. */
   | { readonly kind: 'power' }
-  /** Any subset of the sectors that were not synced is there. */
+  /** A random subset of the unsynced sectors survives. */
   | { readonly kind: 'torn'; readonly prng: Prng };
 
 type Inode = {
   readonly kind: 'file';
   cached: Buffer;
   durable: Buffer;
-  /** Where bytes begin and end that the next sync makes durable. After one that failed there are none. */
+  /** The byte ranges that the next sync makes durable. A failed sync clears them. */
   dirty: (readonly [number, number])[];
 };
 type Names = Map<string, Inode | Directory>;
@@ -38,10 +39,9 @@ export class MachineStopped extends Error {}
 
 export class MemoryDisk implements DiskFs {
   intercept: (operation: Operation) => void = () => undefined;
-  /** The same for reading: of a file, or opening one that exists. */
+  /** Like `intercept`, but called when a file is read or an existing file is opened. */
   interceptRead: (path: string) => void = () => undefined;
   readonly operations: Operation[] = [];
-  /** Files that nobody has closed. */
   readonly opened = new Set<DiskFile>();
   readonly #root: Directory;
 
@@ -49,7 +49,7 @@ export class MemoryDisk implements DiskFs {
     this.#root = root;
   }
 
-  /** Lets everything up to operation `operationNumber` happen (counting from 1) and nothing after it. */
+  /** Throws `MachineStopped` from operation `operationNumber` on, counting from 1. */
   stopAt(number: number): void {
     let seen = 0;
     this.intercept = () => {
@@ -58,14 +58,14 @@ export class MemoryDisk implements DiskFs {
     };
   }
 
-  /** Lets matching operations fail with `errno` from now on. */
+  /** Makes matching operations fail with `errno` from now on. */
   failWith(errno: string, matches: (operation: Operation) => boolean): void {
     this.intercept = (operation) => {
       if (matches(operation)) throw systemError(errno, operation);
     };
   }
 
-  /** The disk as the next life finds it. */
+  /** Returns the disk as a restarted process would find it. */
   crash(how: CrashKind): MemoryDisk {
     const kept = how.kind === 'process' || (how.kind === 'torn' && how.prng.next() < 0.5);
     const copies = new Map<Inode | Directory, Inode | Directory>();
@@ -78,7 +78,7 @@ export class MemoryDisk implements DiskFs {
       for (const [name, child] of kept ? node.cached : node.durable) {
         made.cached.set(name, copy(child));
       }
-      // The next life may lose power before anybody has synced this folder.
+      // After a process crash, a power failure can still lose the names that were never synced.
       for (const [name, child] of how.kind === 'process' ? node.durable : made.cached) {
         made.durable.set(name, how.kind === 'process' ? copy(child) : child);
       }
@@ -91,12 +91,12 @@ export class MemoryDisk implements DiskFs {
     return this.#node(path) !== undefined;
   }
 
-  /** The bytes of a file, to be looked at or damaged. */
+  /** Returns a file's live buffer, for inspection or corruption. */
   bytes(path: string): Buffer {
     return this.#file(path).cached;
   }
 
-  /** Changes a file behind everybody's back; it is durable at once. */
+  /** Replaces a file's content durably, bypassing `intercept` and the operation log. */
   overwrite(path: string, bytes: Buffer): void {
     const inode = this.#file(path);
     inode.cached = Buffer.from(bytes);
@@ -113,7 +113,7 @@ export class MemoryDisk implements DiskFs {
     }
     if (how !== 'create') this.interceptRead(path);
     const inode = this.#file(path);
-    /** Makes durable what was written, or only one part of it. */
+    /** Makes all dirty bytes durable, or only those in `range`. */
     const flush = async (only?: readonly [number, number]): Promise<void> => {
       await Promise.resolve();
       try {

@@ -1,6 +1,6 @@
-// A network in memory: every member reaches every other one until a test cuts it off. Messages are
-// delivered in order, each in a turn of its own, and pass through the real codec, so that no member
-// ever holds an object of another.
+// An in-memory network in which all members are connected until a test partitions them. Messages
+// are delivered in order, each in its own `setImmediate` callback. They pass through the real
+// codec, so members never share objects.
 import type { Message, NodeId } from '@corral/raft';
 import {
   decodeHostMessage,
@@ -24,9 +24,12 @@ type Member = { readonly transport: MemoryTransport; readonly events: TransportE
 export class MemoryNetwork {
   readonly #members = new Map<NodeId, Member>();
   readonly #cut = new Set<NodeId>();
-  /** Drops what it says true for. */
+  /** Messages for which this returns true are dropped. */
   drops: (message: Message | HostMessage, from: NodeId, to: NodeId) => boolean = () => false;
-  /** Members behind a cut that ends no connection: what they say, or are told, arrives when it has healed. */
+  /**
+   * Members that are partitioned while their connections stay open. Their messages, in both
+   * directions, arrive when the partition heals.
+   */
   #stalled: ReadonlySet<NodeId> = new Set();
   #late: (() => void)[] = [];
 
@@ -41,7 +44,7 @@ export class MemoryNetwork {
     for (const [, { transport }] of this.#members) transport.lookAt(self, reason);
   }
 
-  /** Cuts a member off, or lets it back. */
+  /** Disconnects a member from all others, or reconnects it. */
   isolate(id: NodeId, isolated = true, reason: PeerDownReason = 'lost'): void {
     if (isolated) this.#cut.add(id);
     else this.#cut.delete(id);
@@ -50,7 +53,7 @@ export class MemoryNetwork {
     }
   }
 
-  /** Nothing passes to or from these members; what waits passes when none of them is named any more. */
+  /** Holds back all messages to and from these members. The held messages are delivered when `ids` is empty. */
   stall(ids: Iterable<NodeId>): void {
     this.#stalled = new Set(ids);
     if (this.#stalled.size === 0) for (const arrive of this.#late.splice(0)) setImmediate(arrive);
@@ -60,13 +63,13 @@ export class MemoryNetwork {
     return this.#stalled.has(id);
   }
 
-  /** Calls `deliver` when the message gets there. */
+  /** Calls `deliver` when the message arrives. */
   carry(from: NodeId, to: NodeId, arrive: () => void): void {
     if (this.#stalled.has(from) || this.#stalled.has(to)) this.#late.push(arrive);
     else setImmediate(arrive);
   }
 
-  /** Who `self` can talk to: present, not cut off, and each wants the other. */
+  /** Returns `other` if it is running, neither member is isolated, and it accepts `self` as a peer. */
   reachable(self: NodeId, other: NodeId): Member | undefined {
     if (this.#cut.has(self) || this.#cut.has(other) || self === other) return undefined;
     const member = this.#members.get(other);
@@ -103,12 +106,12 @@ export class MemoryTransport implements Transport {
     return this.#peers.has(id) && !this.#removed.has(id);
   }
 
-  /** Told to another member about itself, at the handshake. */
+  /** Whether this member's handshake would tell `id` that it has started before. */
   saysStarted(id: NodeId): boolean {
     return this.#started.has(id);
   }
 
-  /** Notices that a connection has begun or ended. */
+  /** Reports the connection to `id` as up or down if its state has changed. */
   lookAt(id: NodeId, reason: PeerDownReason): void {
     const other = this.#peers.has(id) ? this.#network.reachable(this.#self, id) : undefined;
     const is = other !== undefined;

@@ -1,10 +1,10 @@
-// Snapshots in memory, as a transport sees them: what is there to be read, what arrived.
+// In-memory snapshot files for a transport to read and write.
 import type { SnapshotMeta } from '@corral/raft';
 import type { SnapshotWriter } from '../../src/disk/storage.js';
 import type { SnapshotBytes } from '../../src/peer/transport.js';
 
 export class MemorySnapshots implements SnapshotBytes {
-  /** By index. */
+  /** The chunks of each snapshot, by log index. */
   readonly files = new Map<number, Uint8Array[]>();
   open = 0;
   abandoned = 0;

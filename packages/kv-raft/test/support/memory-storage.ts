@@ -1,5 +1,5 @@
-// A storage in memory. What was saved is there for the next life once its save has resolved; a test
-// can hold saves back, as a slow disk does, or let them fail.
+// In-memory storage. A batch survives a restart once its save has resolved. Tests can delay saves
+// to simulate a slow disk, or make them fail.
 import type { Entry, HardState, SnapshotMeta } from '@corral/raft';
 import { StorageFailure } from '../../src/disk/errors.js';
 import type {
@@ -22,7 +22,7 @@ export class MemoryStorage implements Storage {
   /** Every batch that became durable. */
   readonly saved: SaveBatch[] = [];
   readonly committed: SnapshotMeta[] = [];
-  /** Awaited when a snapshot begins; may throw. */
+  /** Awaited before a snapshot is created. May throw. */
   beforeSnapshot: () => Promise<void> | void = () => undefined;
   /** Awaited before a snapshot is read. */
   beforeRead: (meta: SnapshotMeta) => Promise<void> = () => Promise.resolve();
@@ -47,7 +47,7 @@ export class MemoryStorage implements Storage {
     return { fsyncs: this.saved.length, lastFsyncMs: 0, lastSavedIndex };
   }
 
-  /** Saves do not end until `release`. */
+  /** Blocks all saves until `release` is called. */
   hold(): void {
     this.#holding = true;
   }
@@ -60,7 +60,7 @@ export class MemoryStorage implements Storage {
     }
   }
 
-  /** All saves that are on their way fail, and every later one. */
+  /** Fails all held saves, and all later ones. */
   fail(): void {
     this.#failure = new StorageFailure('E_STORAGE_FAILED', 'writing the log failed: EIO');
     for (const { fail } of this.#held.splice(0)) fail(this.#failure);
@@ -70,7 +70,7 @@ export class MemoryStorage implements Storage {
     for (const listener of this.#spaceListeners) listener(state);
   }
 
-  /** What the next life finds: saves that are held back are lost. */
+  /** Returns the state that a restarted member would find. Held saves are lost. */
   recover(): RecoveredState {
     this.#held = [];
     this.#holding = false;
@@ -139,7 +139,7 @@ export class MemoryStorage implements Storage {
     this.#failureListeners.push(listener);
   }
 
-  /** The disk is found to have failed while nothing is being saved. */
+  /** Simulates a disk failure that is detected while no save is in flight. */
   reportFailure(error: unknown): void {
     for (const listener of this.#failureListeners) listener(error);
   }

@@ -1,4 +1,5 @@
-// Real etcd2 processes on loopback addresses of the test's own, perhaps with injected disk errors.
+// Runs real etcd2 processes on this test process's loopback addresses, optionally with injected
+// disk errors.
 import { spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
@@ -12,7 +13,7 @@ const program = join(import.meta.dirname, '../../bin/etcd2.js');
 const built = existsSync(join(import.meta.dirname, '../../dist/main.js'));
 const traces = spawnSync('strace', ['-V']).status === 0;
 
-/** Says what is missing, in one line, and whether tests with processes can run. */
+/** Whether tests with processes can run. If not, one line on stderr says what is missing. */
 export const canRun = say(built, 'packages/kv-raft is not built');
 export const canInject = say(canRun && traces, 'strace is not installed, or nothing is built');
 
@@ -21,7 +22,7 @@ function say(can: boolean, missing: string): boolean {
   return can;
 }
 
-/** Names, addresses and data directories of a cluster that may run. */
+/** The names, addresses and data directories of a cluster's members, and their running processes. */
 export class Machines {
   readonly folder = mkdtempSync(join(tmpdir(), 'corral-etcd2-'));
   readonly #names: readonly string[];
@@ -31,14 +32,17 @@ export class Machines {
     this.#names = names;
   }
 
-  /** For the present test. */
+  /** Creates a cluster that is cleaned up after the current test. */
   static forTest(names: readonly string[]): Machines {
     const machines = new Machines(names);
     onTestFinished(() => machines.end());
     return machines;
   }
 
-  /** For the tests of the present block, from the first one on. */
+  /**
+   * Returns a getter for a cluster that the current `describe` block shares. The cluster is created
+   * on first use.
+   */
   static forAll(names: readonly string[]): () => Machines {
     let machines: Machines | undefined;
     afterAll(() => machines?.end());
@@ -60,7 +64,7 @@ export class Machines {
     return `http://${ownNetwork}.${this.#names.indexOf(name) + 1}:2379`;
   }
 
-  /** Starts a member; `straceArgs` are the arguments of strace that make its disk fail. */
+  /** Starts a member. `straceArgs` are the strace arguments that inject disk errors. */
   start(name: string, inject: readonly string[] = []): Machine {
     const peer = (one: string): string => this.clientUrl(one).replace(/2379$/, '2380');
     const flags = {
@@ -74,7 +78,7 @@ export class Machines {
     };
     const words = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]);
     const command = [process.execPath, program, ...words];
-    // With -D the tracer stands aside: pid and exit code are those of the member.
+    // With -D, strace runs as a detached grandchild, so the pid and exit code are the member's.
     const tracer = [
       'strace',
       '-D',
@@ -95,12 +99,12 @@ export class Machines {
     return [...this.#running.values()].includes(name);
   }
 
-  /** An orderly stop, if it runs. */
+  /** Stops the member gracefully, if it is running. */
   async stop(name: string): Promise<void> {
     for (const [machine, one] of this.#running) if (one === name) await machine.stop();
   }
 
-  /** Waits until a member answers a linearizable read. */
+  /** Waits until a linearizable read succeeds on the member. */
   async serves(name: string): Promise<void> {
     await poll(async () => ((await this.get(name, '')) === undefined ? undefined : true), {
       clock: systemClock,
@@ -109,7 +113,7 @@ export class Machines {
     });
   }
 
-  /** True when the write was acknowledged. */
+  /** Returns true if the write was acknowledged. */
   async put(name: string, key: string, value: string): Promise<boolean> {
     const answer = await this.#ask(name, key, {
       method: 'PUT',
@@ -119,19 +123,19 @@ export class Machines {
     return answer?.ok === true;
   }
 
-  /** Status and body of an answer, or undefined when there was none. */
+  /** Returns the response, or undefined if the request failed. */
   async #ask(name: string, key: string, init: RequestInit = {}): Promise<Response | undefined> {
     const url = `${this.clientUrl(name)}/v2/keys/${key}${init.method === 'PUT' ? '' : '?quorum=true'}`;
     return fetch(url, { ...init, signal: AbortSignal.timeout(10_000) }).catch(() => undefined);
   }
 
-  /** The body of a linearizable read; undefined when it failed. */
+  /** Returns the body of a linearizable read, or undefined if it failed. */
   async get(name: string, key: string): Promise<string | undefined> {
     const answer = await this.#ask(name, key);
     return answer?.ok === true ? answer.text() : undefined;
   }
 
-  /** The body of a write's answer, whatever its status. */
+  /** Writes a key, and returns the status and body of the response as text. */
   async putText(name: string, key: string): Promise<string> {
     const headers = { 'Content-Type': 'application/x-www-form-urlencoded' };
     const answer = await this.#ask(name, key, { method: 'PUT', headers, body: 'value=x' });
@@ -141,7 +145,7 @@ export class Machines {
 
 export class Machine {
   readonly child: ChildProcess;
-  /** Exit code, or the signal's name. */
+  /** Resolves to the exit code or the signal name. */
   readonly exit: Promise<number | string>;
   stderr = '';
 
@@ -153,7 +157,7 @@ export class Machine {
     });
   }
 
-  /** An orderly stop. */
+  /** Stops the process gracefully. */
   async stop(): Promise<void> {
     this.child.kill('SIGTERM');
     await this.exit;

@@ -1,4 +1,4 @@
-// Real programs of the etcd 2 era, where they are installed.
+// Helpers for running the real etcd and etcdctl, if they are installed.
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -6,13 +6,13 @@ import { join } from 'node:path';
 import { settled, temporaryDirectory } from './member.js';
 import { ownNetwork } from './own-network.js';
 
-/** The search path without this repository's own commands. */
+/** PATH without this repository's commands. */
 const searchPath = (process.env['PATH'] ?? '')
   .split(':')
   .filter((folder) => !folder.includes('node_modules'))
   .join(':');
 
-/** The environment without settings that a developer may have for etcd. */
+/** Returns the environment without any etcd or Corral settings that the developer may have. */
 export function cleanEnvironment(more: Readonly<Record<string, string>> = {}): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(([name]) => !/^(ETCD|CORRAL_)/.test(name));
   return { ...Object.fromEntries(kept), PATH: searchPath, ...more };
@@ -24,15 +24,15 @@ function isThere(program: string): boolean {
   return false;
 }
 
-/** '' where it is not installed. */
+/** Returns the program's version, or '' if it is not installed. */
 export function versionOf(program: string): string {
   const env = cleanEnvironment({ ETCDCTL_API: '2' });
   const { stdout } = spawnSync(program, ['--version'], { env, encoding: 'utf8' });
-  // It is null where there is no such program.
+  // `stdout` is null if the program does not exist.
   return / (\d+\.\d+\.\d+)/.exec(`${stdout}\n`)?.[1] ?? '';
 }
 
-/** etcd and etcdctl 3.4 (Debian: etcd-server, etcd-client). */
+/** Whether etcd and etcdctl 3.4 are installed (Debian packages etcd-server and etcd-client). */
 export const etcdFound = isThere('etcd');
 export const etcdctlFound = isThere('etcdctl');
 
@@ -40,7 +40,7 @@ export const ownEtcdctl = join(import.meta.dirname, '../../../../node_modules/.b
 
 export type Ran = { readonly code: number; readonly stdout: string; readonly stderr: string };
 
-/** Runs a program to its end, whatever that is. */
+/** Runs a program to completion. Does not reject on a nonzero exit code. */
 export function run(
   program: string,
   words: readonly string[],
@@ -54,7 +54,7 @@ export function run(
   });
 }
 
-/** Ends a child and waits until it has gone. */
+/** Sends `signal` to a child process, and waits for it to exit. */
 export async function endChild(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const gone = once(child, 'exit');
@@ -64,19 +64,20 @@ export async function endChild(child: ChildProcess, signal: NodeJS.Signals): Pro
 
 let etcdsStarted = 0;
 
-/** A cluster of one real etcd with the v2 API. */
+/** Starts a real single-member etcd with the v2 API enabled. */
 export async function startEtcd(words: readonly string[] = []): Promise<
   AsyncDisposable & {
     readonly url: string;
     readonly peerUrl: string;
-    /** Unless another one is named; what lies beside it goes with it. */
+    /** The data directory, unless `args` overrides it. Its parent directory is removed on disposal. */
     readonly dataDir: string;
     end(signal: NodeJS.Signals): Promise<void>;
   }
 > {
   const directory = await temporaryDirectory();
   const dataDir = join(directory.path, 'real');
-  // Several start at once: a free port could be given to two of them.
+  // Give each instance its own address. Several start concurrently, and two could pick the same
+  // free port.
   const address = `${ownNetwork}.${10 + etcdsStarted}`;
   etcdsStarted += 1;
   const url = `http://${address}:2379`;
@@ -100,7 +101,7 @@ export async function startEtcd(words: readonly string[] = []): Promise<
       '--initial-cluster',
       `one=${peerUrl}`,
       '--unsafe-no-fsync',
-      // It elects itself, which needs no second.
+      // Use short timeouts, so that the member does not wait a second to elect itself.
       '--heartbeat-interval',
       '10',
       '--election-timeout',

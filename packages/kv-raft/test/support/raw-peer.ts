@@ -1,4 +1,4 @@
-// The other end of a peer connection by hand: a socket, the bytes of a handshake, nothing more.
+// A hand-driven end of a peer connection: a plain socket, and helpers that build handshake bytes.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
@@ -9,13 +9,13 @@ import { FrameReader, frameHead, magic } from '../../src/peer/frame.js';
 
 export type Frame = { readonly type: number; readonly payload: Buffer };
 
-/** The bytes of one frame. */
+/** Encodes one frame. */
 export function frame(type: number, payload: Uint8Array = new Uint8Array(0)): Buffer {
   const parts = payload.length === 0 ? [] : [payload];
   return Buffer.concat([frameHead(type, parts), ...parts]);
 }
 
-/** What a dialling peer sends first. */
+/** Encodes the first bytes that a dialing peer sends. */
 export function helloBytes(hello: Partial<Record<keyof Hello, unknown>>): Buffer {
   const whole = { protocol: 1, clusterId: 'c1', from: 'b', to: 'a', ...hello } as Hello;
   const { parts } = encodeJson(frameType.hello, whole);
@@ -24,7 +24,7 @@ export function helloBytes(hello: Partial<Record<keyof Hello, unknown>>): Buffer
 
 export const helloAccepted = frame(frameType.helloAnswer, Buffer.from('{"ok":true}'));
 
-/** As `helloAccepted`, by a member whose clock shows `wallTime`. */
+/** Like `helloAccepted`, from a member whose clock shows `wallTime`. */
 export function helloAcceptedAt(wallTime: number): Buffer {
   return frame(frameType.helloAnswer, Buffer.from(JSON.stringify({ ok: true, wallTime })));
 }
@@ -33,7 +33,7 @@ export class RawConnection {
   readonly socket: Socket;
   readonly frames: Frame[] = [];
   readonly closed: Promise<unknown>;
-  /** Everything that came, for what is no frame. */
+  /** All received bytes, for responses that are not frames. */
   text = '';
 
   constructor(socket: Socket) {
@@ -57,7 +57,7 @@ export class RawConnection {
     });
   }
 
-  /** The answer to hello, without the clock of who gave it. */
+  /** Waits for the response to the hello, and returns it without `wallTime`. */
   async answer(): Promise<HelloAnswer> {
     for (;;) {
       const [first] = this.frames;
@@ -79,7 +79,7 @@ export async function dialRaw(port: number): Promise<RawConnection> {
   return new RawConnection(socket);
 }
 
-/** A listener that hands over what is dialled, without answering it. */
+/** A listener that records incoming connections without responding to them. */
 export class RawListener {
   readonly server: Server;
   readonly connections: RawConnection[] = [];
@@ -97,7 +97,7 @@ export class RawListener {
     return `http://127.0.0.1:${(this.server.address() as AddressInfo).port}`;
   }
 
-  /** The connection with this number, from 0. */
+  /** Waits for the connection with this zero-based index. */
   async connection(number: number): Promise<RawConnection> {
     for (;;) {
       const found = this.connections[number];
@@ -106,7 +106,7 @@ export class RawListener {
     }
   }
 
-  /** Nobody listens any more; what is connected stays. */
+  /** Stops listening. Existing connections stay open. */
   stop(): void {
     this.server.close();
   }

@@ -1,4 +1,4 @@
-// A Ready of the core, of which a test names a part.
+// Builds a `Ready` with defaults for the fields that a test does not set.
 import type { Ready } from '@corral/raft';
 
 export function ready(number: number, parts: Partial<Ready> = {}): Ready {

@@ -1,4 +1,4 @@
-// Peers over real sockets of the loopback interface.
+// Peer transports on real loopback sockets.
 import type { RequestListener } from 'node:http';
 import { onTestFinished } from 'vitest';
 import { seededPrng, systemClock } from '@corral/kit';
@@ -27,7 +27,7 @@ const notFound: RequestListener = (_request, response) => {
   response.writeHead(404).end('not here');
 };
 
-/** A listening transport that knows nobody yet, and ends with the test. */
+/** Starts a listening transport without any peers. It is closed when the test finishes. */
 export async function startPeer(
   id: NodeId,
   options: {
@@ -38,9 +38,9 @@ export async function startPeer(
     readonly level?: number;
     readonly httpHandler?: RequestListener;
     readonly clock?: Clock;
-    /** With it the peer listens on https. */
+    /** If set, the peer listens on HTTPS. */
     readonly tls?: TlsFiles;
-    /** Dials with another one. */
+    /** Overrides the dial options, for example to dial with another certificate. */
     readonly dialling?: Partial<Dialling>;
   } = {},
 ): Promise<RealPeer> {
@@ -76,7 +76,7 @@ export async function startPeer(
   return { id, host, port, url: urlOf({ host, port, secure }), transport, events, snapshots, log };
 }
 
-/** Makes `peers` known to each other. */
+/** Gives each transport the addresses of all the others. */
 export function introduce(peers: readonly RealPeer[]): void {
   for (const peer of peers) {
     const others = peers.filter((other) => other !== peer);

@@ -1,4 +1,4 @@
-// What a transport told its host, as lines, with a way to wait for one.
+// Records a transport's events as lines of text, and lets tests wait for one.
 import { poll, systemClock } from '@corral/kit';
 import type { Message, NodeId } from '@corral/raft';
 import type { HostMessage, PeerDownReason, TransportEvents } from '../../src/peer/transport.js';
@@ -50,7 +50,10 @@ export class RecordingEvents implements TransportEvents {
     return this.lines.filter((one) => one === line).length;
   }
 
-  /** Resolves when `line` was told `times` times; fails after ten seconds with all lines. */
+  /**
+   * Resolves when `line` has been recorded `times` times. Fails after ten seconds, and lists the
+   * recorded lines.
+   */
   async until(line: string, times = 1): Promise<void> {
     await poll(() => (this.count(line) >= times ? true : undefined), {
       clock: systemClock,

@@ -1,9 +1,12 @@
-// What a test puts in the place of functions of Node, as all sources see them: a file system that lacks
-// something, or the worst moment of a race.
+// Replaces functions of Node's built-in modules for all importers, to simulate a limited file
+// system or the worst timing of a race.
 import { syncBuiltinESMExports } from 'node:module';
 import { onTestFinished } from 'vitest';
 
-/** `module` is the default export of one of Node's. The function is back when the present test ends. */
+/**
+ * `module` is the default export of a built-in module. The original function is restored when the
+ * current test finishes.
+ */
 export function replace<M extends object, K extends keyof M>(
   module: M,
   name: K,

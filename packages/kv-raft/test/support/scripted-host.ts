@@ -1,4 +1,5 @@
-// The host of the core between a core, a state and a network that a test plays. All that it does is a line, in order.
+// Runs a `RaftHost` against a fake core, state and network that the test controls. Everything that
+// the host does is recorded in order, as lines of text.
 import { silentLogger } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import type { Entry, Message, Ready, Role, SnapshotMeta } from '@corral/raft';
@@ -11,10 +12,10 @@ import { turns } from './test-cluster.js';
 
 const kinds = (messages: readonly Message[]): string => messages.map(({ kind }) => kind).join();
 
-/** Entries whose text is "long" take three parts. */
+/** An entry with the text "long" takes three steps to apply. */
 class PlayedState implements HostedState {
   appliedIndex = 0;
-  /** A snapshot is restored in two parts, not at once. */
+  /** Whether restoring a snapshot takes two steps instead of one. */
   pauses = true;
   #partsLeft = 0;
   readonly #lines: string[];
@@ -56,11 +57,11 @@ export class ScriptedHost {
   readonly state = new PlayedState(this.lines);
   readonly core: HostedCore & { leader: string | undefined; role: Role };
   readonly host: RaftHost;
-  /** The next Ready of the core. */
+  /** The Readys that the core will return, in order. */
   readonly #readys: Ready[] = [];
   #number = 0;
   #deferred: (() => void)[] = [];
-  /** Thrown by the core at its next message. */
+  /** If set, the core throws this error when it is given a message. */
   failure: Error | undefined;
 
   constructor() {
@@ -116,20 +117,20 @@ export class ScriptedHost {
     });
   }
 
-  /** The core has something to be done. */
+  /** Queues a Ready for the core to return. */
   wants(parts: Partial<Ready>): void {
     this.#number += 1;
     this.#readys.push(ready(this.#number, parts));
   }
 
-  /** One pass of the event loop, and what came of it. */
+  /** Runs one pass of the event loop, and returns the lines that it recorded. */
   async pass(): Promise<string[]> {
     for (const run of this.#deferred.splice(0)) run();
     await turns(3);
     return this.lines.splice(0);
   }
 
-  /** As many passes as there is something to do; each that did something. */
+  /** Runs passes until nothing is deferred, and returns the lines of each pass. */
   async passes(): Promise<string[][]> {
     const all: string[][] = [];
     while (this.#deferred.length > 0) all.push(await this.pass());
@@ -143,7 +144,7 @@ export class ScriptedHost {
     return this;
   }
 
-  /** A turn with what the core wants. */
+  /** Queues a Ready, and runs one iteration of the host. */
   async turn(parts: Partial<Ready>): Promise<string[]> {
     this.wants(parts);
     this.host.schedule();

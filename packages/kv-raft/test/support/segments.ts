@@ -1,10 +1,10 @@
-// Looking at the segments of a member on a disk in memory.
+// Helpers for inspecting a member's WAL segments on an in-memory disk.
 import { readRecord } from '../../src/disk/record.js';
 import { segmentHeadBytes } from '../../src/disk/segment.js';
 import type { MemoryDisk } from './memory-disk.js';
 import { walFolder } from './members.js';
 
-/** Names of the segments, oldest first. */
+/** Returns the segment names, oldest first. */
 export async function segments(disk: MemoryDisk): Promise<string[]> {
   return (await disk.list(walFolder)).filter((name) => name.endsWith('.wal')).sort();
 }
@@ -15,7 +15,7 @@ export async function lastIn(disk: MemoryDisk): Promise<string> {
 
 export type Place = { readonly path: string; readonly offset: number; readonly end: number };
 
-/** Where the records of a segment begin and end. */
+/** Returns the start and end offsets of each record in a segment. */
 export function recordsIn(disk: MemoryDisk, name: string): Place[] {
   const path = `${walFolder}/${name}`;
   const bytes = disk.bytes(path);
@@ -29,7 +29,10 @@ export function recordsIn(disk: MemoryDisk, name: string): Place[] {
   }
 }
 
-/** How much longer than the last record, which has no text, one may be that still fits into the segment. */
+/**
+ * Returns the largest text that one more record can have and still fit in the segment. Assumes that
+ * the last record has no text.
+ */
 export function roomIn(disk: MemoryDisk, name: string): number {
   const { path = '', offset = 0, end = 0 } = recordsIn(disk, name).at(-1) ?? {};
   return disk.bytes(path).length - end - (end - offset);

@@ -1,4 +1,4 @@
-// The client API over a backend whose answers a test gives.
+// Serves the v2 client API on top of a fake backend.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -12,7 +12,7 @@ import { createApp } from '../../src/api/v2/app.js';
 import type { App } from '../../src/api/v2/app.js';
 
 const store = new Store({ namespaces: ['/0', '/1'] });
-/** A follower without a leader: nothing can be written. */
+/** A follower without a leader, on which all writes fail. */
 export const idleBackend: Backend = {
   clusterId: 'c1',
   memberId: 'a1',
@@ -63,7 +63,7 @@ export const idleBackend: Backend = {
   setLogLevel: () => undefined,
 };
 
-/** `afterRequest` runs as soon as a request has been handed to the API; `hasher` hashes passwords. */
+/** `afterRequest` runs right after each request is passed to the API. `hasher` hashes passwords. */
 export async function serve(
   change: Partial<Backend>,
   afterRequest: (app: App) => void = () => undefined,

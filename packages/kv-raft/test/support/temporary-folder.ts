@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 
-/** A folder that goes with the present test. */
+/** Creates a directory that is removed when the current test finishes. */
 export function temporaryFolder(parent = tmpdir()): string {
   const folder = realpathSync(mkdtempSync(join(parent, 'corral-kv-')));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

@@ -1,4 +1,4 @@
-// Whole members on a manual clock, a network and disks in memory.
+// A cluster of complete members that run on a manual clock, with an in-memory network and storage.
 import { onTestFinished } from 'vitest';
 import { seededPrng } from '@corral/kit';
 import type { Clock } from '@corral/kit';
@@ -25,7 +25,7 @@ export type TestMember = {
 export const tickMs = 100;
 
 type ClusterOptions = Partial<EtcdServerOptions> & {
-  /** Gives each life of a member its machine of the v3 API. */
+  /** Creates a member's v3 state machine, each time the member starts. */
   readonly makeV3?: (id: NodeId, clock: Clock) => Machine | undefined;
 };
 
@@ -34,7 +34,7 @@ export function set(key: string, value = 'x'): Command {
   return { kind: 'set', path, value, dir: false, expiration: undefined, refresh: false };
 }
 
-/** Asks the event loop to come round `iterations` times. */
+/** Lets the event loop run for a number of iterations. */
 export async function turns(times = 40): Promise<void> {
   for (let i = 0; i < times; i += 1) await new Promise((resolve) => setImmediate(resolve));
 }
@@ -54,7 +54,7 @@ export class TestCluster {
     for (const id of ids) this.start(id);
   }
 
-  /** Starts a member, again with what its storage holds, or as one of the first. */
+  /** Starts a founding member, or restarts a member from `storage`. */
   start(id: NodeId, storage = this.#firstStorage(id)): TestMember {
     this.#lives += 1;
     const fatal: unknown[] = [];
@@ -93,7 +93,7 @@ export class TestCluster {
     return member;
   }
 
-  /** The process is gone; its storage keeps what was durable. */
+  /** Simulates a process crash. Returns the storage, which keeps what was durable. */
   async kill(id: NodeId): Promise<MemoryStorage> {
     const { server, storage } = this.member(id);
     this.members.delete(id);
@@ -112,7 +112,7 @@ export class TestCluster {
     for (const id of [...this.members.keys()]) await this.kill(id);
   }
 
-  /** Lets time pass until `probe` gives something; fails after ten seconds of the clock. */
+  /** Advances the clock until `probe` returns a value. Fails after ten simulated seconds. */
   async until<T>(what: string, found: () => T | undefined): Promise<T> {
     for (let waited = 0; waited < 10_000; waited += tickMs / 2) {
       const result = found();
@@ -124,7 +124,7 @@ export class TestCluster {
     throw new Error(`${what}: not within ten seconds; ${JSON.stringify(raft)}`);
   }
 
-  /** A leader that every member which is not `except` follows. */
+  /** Waits until all members, apart from those in `except`, agree on a leader among themselves. */
   async leader(except: readonly NodeId[] = []): Promise<TestMember> {
     return this.until('one leader', () => {
       const asked = [...this.members.values()].filter(({ id }) => !except.includes(id));
@@ -135,7 +135,7 @@ export class TestCluster {
     });
   }
 
-  /** Of three members. */
+  /** Waits for a leader, and returns the two followers of a three-member cluster. */
   async followers(): Promise<readonly [TestMember, TestMember]> {
     const leader = await this.leader();
     const [one, other] = [...this.members.values()].filter((member) => member !== leader);
@@ -143,7 +143,7 @@ export class TestCluster {
     return [one, other];
   }
 
-  /** Waits for an outcome while time passes. */
+  /** Advances the clock until `promise` resolves. */
   async outcome<T>(promise: Promise<T>): Promise<T> {
     let settled: { readonly value: T } | undefined;
     void promise.then((value) => {
@@ -157,7 +157,7 @@ export class TestCluster {
     return member.server.backend.write(set(key, value));
   }
 
-  /** The value that a member's own store holds. */
+  /** Reads a key from the member's local store. */
   value(member: TestMember, key: string): string | undefined {
     const result = member.server.backend.store.get(`/1/${key}`, {
       recursive: false,
@@ -173,21 +173,24 @@ export class TestCluster {
   }
 }
 
-/** Members that end with the test. */
+/** Starts a cluster that is closed when the test finishes. */
 export function cluster(ids = ['a1', 'b2', 'c3'], options: ClusterOptions = {}): TestCluster {
   const made = new TestCluster(ids, options);
   onTestFinished(() => made.close());
   return made;
 }
 
-/** As `member` sees it, everybody has started. */
+/** Waits until `member` sees a published name for every member. */
 export function namesPublished(cluster: TestCluster, member: TestMember): Promise<true> {
   return cluster.until('published names', () =>
     member.server.backend.members().every(({ name }) => name !== '') ? true : undefined,
   );
 }
 
-/** As `member` sees it, everybody has started, and has been connected for as long as etcd wants it for changes. */
+/**
+ * Waits until `member` sees all members as started, and then for the five seconds of connection
+ * time that etcd requires before a membership change.
+ */
 export async function takesChanges(cluster: TestCluster, member: TestMember): Promise<void> {
   await namesPublished(cluster, member);
   const { clock } = cluster;

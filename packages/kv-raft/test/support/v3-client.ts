@@ -1,2 +1,2 @@
-// The gRPC client that these tests share with those in e2e/.
+// The gRPC client, which is shared with the tests in e2e/.
 export { CallFailure, V3Client, V3Stream } from '@corral/etcd-client/testing';

@@ -1,16 +1,17 @@
-// A client of WebSockets that says any frame, also wrong ones, and tells each that it hears.
+// A WebSocket client that can send arbitrary frames, including invalid ones, and returns each
+// received frame as text.
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
 
 export type Said = {
-  /** Default 1: a text. */
+  /** Defaults to 1 (text). */
   readonly opcode?: number;
   readonly payload: string | Buffer;
-  /** Default yes: it ends its message. */
+  /** The FIN bit. Defaults to true. */
   readonly isLast?: boolean;
-  /** Default yes, as clients have to. */
+  /** Defaults to true, as required of clients. */
   readonly isMasked?: boolean;
   readonly reserved?: number;
 };
@@ -44,7 +45,7 @@ export class WebSocketClient implements Disposable {
     this.#pieces = (socket as AsyncIterable<Buffer>)[Symbol.asyncIterator]();
   }
 
-  /** Rejects with the status of a refusal. */
+  /** Rejects with the HTTP status if the server does not upgrade the connection. */
   static async open(
     url: string,
     path: string,
@@ -85,7 +86,7 @@ export class WebSocketClient implements Disposable {
     this.#socket.write(Buffer.concat(frames));
   }
 
-  /** The next frame, as `text {}` or `close 1000 why`; 'end' where the connection has ended. */
+  /** Returns the next frame, such as `text {}` or `close 1000 reason`, or 'end' if the connection has closed. */
   async hear(): Promise<string> {
     for (;;) {
       const [first = 0, short = 0] = this.#bytes;

@@ -1,4 +1,5 @@
-// TLS on the client port: who is let in, what the others get, and certificates that change.
+// TLS on the client port: which clients are accepted, how the others are rejected, and certificate
+// reloading.
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { connect as tcpConnect } from 'node:net';
@@ -11,7 +12,7 @@ import { RecordingLog, makeAuthority, opensslFound } from '@corral/kit/testing';
 import type { Authority, Pair } from '@corral/kit/testing';
 import { singleMemberWords, start, temporaryDirectory } from '../support/member.js';
 
-// Two folders: certificates of the two have the same names.
+// Each CA gets its own directory, because their certificates have the same file names.
 const [folderOfCa, folderOfOther] = [await temporaryDirectory(), await temporaryDirectory()];
 afterAll(async () => {
   await folderOfCa[Symbol.asyncDispose]();
@@ -29,12 +30,12 @@ type Served = AsyncDisposable & {
   readonly log: RecordingLog;
 };
 
-/** A member of one behind https. */
+/** Starts a single member that serves https. */
 async function serve(words: readonly string[] = []): Promise<Served> {
   const directory = await temporaryDirectory();
   const folder = directory.path;
   const pair = ca!.issue('server');
-  // Tests change these.
+  // Use copies, because tests overwrite these files.
   const files = {
     cert: join(folder, 'server.crt'),
     key: join(folder, 'server.key'),
@@ -61,7 +62,7 @@ async function serve(words: readonly string[] = []): Promise<Served> {
   };
 }
 
-/** One member for the tests of a block, which leave it as it was. */
+/** Shares one member among the tests of a block, which must not change it. */
 function serveAll(words: readonly string[] = []): () => Served {
   let served: Served | undefined;
   beforeAll(async () => {
@@ -73,7 +74,7 @@ function serveAll(words: readonly string[] = []): () => Served {
 
 const question = 'GET /version HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n';
 
-/** The status line of the answer, 'closed' when nothing came, or what TLS complained about. */
+/** Returns the response's status line, 'closed' if nothing was received, or the TLS error code. */
 function ask(
   url: string,
   options: ConnectionOptions,
@@ -101,7 +102,7 @@ function trust(ca: Authority): ConnectionOptions {
   return { ca: readFileSync(ca.cert) };
 }
 
-/** The certificate with which a server answers now. */
+/** Returns the certificate that the server currently presents. */
 function certificateOf(url: string): Promise<PeerCertificate> {
   return new Promise((resolve, reject) => {
     const port = Number(new URL(url).port);
@@ -141,7 +142,7 @@ describe.runIf(opensslFound)('https for clients', () => {
   });
 
   it('closes the connection of one who speaks plain HTTP, and goes on', async () => {
-    // It needs a member of its own, which logs one complaint a second.
+    // Use a separate member, because it logs at most one such warning per second.
     await using served = await serve();
     const port = Number(new URL(served.url).port);
 

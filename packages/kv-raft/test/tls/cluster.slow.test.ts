@@ -1,4 +1,4 @@
-// A cluster in which everything is https: election, joining, a proxy, and programs of others.
+// A cluster that uses only https: elections, joining, a proxy, and third-party clients.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createSecureContext } from 'node:tls';
@@ -20,7 +20,7 @@ type World = AsyncDisposable & {
   readonly pair: Pair;
   /** The TLS flags that all processes share. */
   readonly tls: readonly string[];
-  /** Runs at the end, the last one first. */
+  /** Run in reverse order on disposal. */
   readonly undo: (() => Promise<void>)[];
 };
 
@@ -104,7 +104,7 @@ function client(of: World, endpoints: readonly string[]): EtcdClient {
   return made;
 }
 
-/** Waits until every member has said where its clients go; gives what they said. */
+/** Waits until every member has published its client URLs, and returns them. */
 function published(etcd: EtcdClient): Promise<string[]> {
   return poll(
     async () => {
@@ -116,7 +116,7 @@ function published(etcd: EtcdClient): Promise<string[]> {
   );
 }
 
-/** Runs a program to its end. */
+/** Runs a program, and returns its exit code and output. */
 async function run(file: string, words: readonly string[]): Promise<[number, string]> {
   const env = cleanEnvironment({ ETCDCTL_API: '2' });
   const child = spawn(file, words, { env, stdio: ['ignore', 'pipe', 'pipe'] });

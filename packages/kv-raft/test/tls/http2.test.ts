@@ -1,4 +1,4 @@
-// HTTP/2 on an https address: gRPC, and everything that HTTP/1.1 serves there.
+// HTTP/2 on an https address serves gRPC and everything that HTTP/1.1 serves.
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:http2';

@@ -1,4 +1,4 @@
-// Members that make their certificates themselves.
+// Self-signed certificates, which members generate with --auto-tls and --peer-auto-tls.
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
@@ -63,7 +63,7 @@ it('is enough for members to find each other, and for clients that ask for none'
     }),
   );
 
-  // It needs both members.
+  // /readyz needs a quorum, which takes both members.
   const { hostname: host, port } = new URL(started[0]!.clientUrls[0]!);
   const socket = connect({ host, port: Number(port), rejectUnauthorized: false });
   await once(socket, 'secureConnect');

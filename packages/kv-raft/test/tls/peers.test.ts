@@ -1,5 +1,5 @@
-// TLS between members: a transport over it is a transport like any other, and a certificate that does
-// not fit is refused on whichever side it shows up.
+// TLS between members. The transport passes the usual contract tests over TLS, and an invalid
+// certificate is rejected whichever side presents it.
 import { afterAll, describe, expect, it } from 'vitest';
 import { TlsFiles, poll, systemClock } from '@corral/kit';
 import { RecordingLog, makeAuthority, opensslFound } from '@corral/kit/testing';
@@ -38,7 +38,7 @@ function files(pair: Pair | undefined, options: Options = {}): TlsFiles {
   return one;
 }
 
-/** Waits for a line of a log; gives its reason or error. */
+/** Waits for a log line, and returns its `reason` or `error` field. */
 function said(log: RecordingLog, message: string): Promise<string> {
   return poll(
     () => {
@@ -57,11 +57,11 @@ if (ca !== undefined) {
   });
 }
 
-/** What a certificate is, how to make it, what is said of it where it is shown by a listener. */
+/** Invalid certificates, with the error that is expected when a listener or a dialer presents one. */
 const bad: readonly {
   readonly what: string;
   readonly make: () => Pair | undefined;
-  /** undefined = good enough there. */
+  /** Undefined if the certificate is not tested in this role. */
   readonly asListener: RegExp | undefined;
   readonly asDialler: RegExp | undefined;
 }[] = [
@@ -133,7 +133,7 @@ describe.runIf(opensslFound)('a peer whose certificate', () => {
     const shown = files(make());
     const dialling = { secureContext: () => shown.dialContext() };
     const b = await startPeer('b', { dialling });
-    // This side has a name for b, and nobody listens there: b has to dial.
+    // Nothing listens on the URL that a has for b, so b must be the dialer.
     a.transport.setPeers([{ id: 'b', peerUrls: ['https://127.0.0.1:1'] }]);
 
     b.transport.setPeers([{ id: 'a', peerUrls: [a.url] }]);

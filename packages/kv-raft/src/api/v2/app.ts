@@ -1,5 +1,5 @@
-// Dispatch: method and path to a handler. Paths are decoded once, and a path that is not clean is
-// answered with a redirect and executes nothing (Go's ServeMux).
+// Routes HTTP requests to handlers by method and path. The path is decoded once. As in Go's
+// ServeMux, a request with a non-canonical path is redirected, not executed.
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { errorMessage, pathForLog } from '@corral/kit';
 import type { Clock, Logger, WholeRequest } from '@corral/kit';
@@ -39,21 +39,21 @@ export type AppOptions = {
   readonly logger: Logger;
   readonly corsOrigins: readonly string[];
   readonly commandLine: readonly string[];
-  /** Answer below /debug/pprof (-enable-pprof); default no. */
+  /** Whether to serve /debug/pprof (-enable-pprof). Default: false. */
   readonly profiling?: boolean;
-  /** Runs a function behind the input that is there; setImmediate unless told. */
+  /** Runs a function after pending I/O has been processed. Default: `setImmediate`. */
   readonly defer?: (run: () => void) => void;
-  /** bcrypt in a worker unless told. */
+  /** Default: bcrypt in a worker thread. */
   readonly hasher?: PasswordHasher;
-  /** What the other parts of the member count. */
+  /** Metrics that the member's other components collect. */
   readonly metrics?: MemberMetrics | undefined;
-  /** Default none but etcd's own. */
+  /** Default: only the limits that etcd itself has. */
   readonly limits?: RequestLimits;
-  /** Refuse what etcd takes for something else than was meant (-strict-requests); default no. */
+  /** Whether to reject requests that etcd would silently misinterpret (-strict-requests). Default: false. */
   readonly strictRequests?: boolean;
-  /** False: there is nothing below /v2/. */
+  /** If false, all paths under /v2/ return 404. */
   readonly servesV2?: boolean;
-  /** The routes of another API; default none. */
+  /** The routes of the v3 API. Default: none. */
   readonly v3?: V3Routes | undefined;
 };
 
@@ -67,11 +67,14 @@ export class App implements Answerer {
   readonly #keys: KeysOptions;
   readonly #auth: AuthRoutes;
   readonly #status: StatusOptions;
-  /** Nothing in the head of a request has a say in what is answered. */
+  /**
+   * True if v2 is served and no CORS or request head limit is configured, so that the headers
+   * cannot affect the response.
+   */
   readonly #isPlain: boolean;
   readonly #open = new Set<ServerResponse>();
   #profiling: Promise<Profiling> | undefined;
-  /** Answers that the fast path waits for. */
+  /** The number of fast-path requests that await a response. */
   #waiting = 0;
   #isDraining = false;
   #turnedAway = 0;
@@ -99,12 +102,12 @@ export class App implements Answerer {
     return this.#isDraining;
   }
 
-  /** Requests that have no answer yet (watches do not count). */
+  /** The number of requests that await a response, excluding watches. */
   get pending(): number {
     return this.#open.size + this.#waiting + this.#keys.longAnswers.size;
   }
 
-  /** Requests that were refused since `drain`. */
+  /** The number of requests that were rejected since `drain` was called. */
   get turnedAway(): number {
     return this.#turnedAway;
   }
@@ -118,7 +121,7 @@ export class App implements Answerer {
     const target = readTarget(url);
     if (target === undefined || cleanUrlPath(target.path) !== target.path) return undefined;
     const { path, query } = target;
-    // "/v2/keysX" is no key.
+    // A path such as "/v2/keysX" does not name a key.
     if (path.length > 8 && path[8] !== '/') return undefined;
     if (body.length > formBytesOf(this.#keys.limits)) return undefined;
     const { clock } = this.#options;
@@ -126,7 +129,7 @@ export class App implements Answerer {
     this.#status.metrics.received(method);
     const tell = (told: Told): Answer | 'pieces' => {
       const whole = giveInPieces(this.#keys, told, makeReader);
-      // How long a watch waits says nothing about the server.
+      // Exclude watches from the latency metrics: their duration does not reflect the server's speed.
       if ('watch' in told && whole === undefined) return 'pieces';
       const { status = 200 } = whole ?? {};
       this.#status.metrics.answered(method, status, clock.now() - receivedAt);
@@ -170,10 +173,10 @@ export class App implements Answerer {
     }
   };
 
-  /** From now on requests are refused in a way that says they were not taken. */
+  /** Starts rejecting new requests with an error that tells the client that they were not executed. */
   drain(): void {
     this.#isDraining = true;
-    // Their connections end with the answer: the next request must not race with the end.
+    // Close these connections after their response, so that no further request races with the shutdown.
     for (const response of this.#open) response.shouldKeepAlive = false;
   }
 
@@ -181,7 +184,7 @@ export class App implements Answerer {
     this.#keys.watches.close();
   }
 
-  /** Ends what works beside the event loop. */
+  /** Stops the password hashing worker. */
   close(): Promise<void> {
     return this.#passwords.close();
   }
@@ -191,7 +194,7 @@ export class App implements Answerer {
     const receivedAt = clock.now();
     this.#status.metrics.received(method);
     response.once('finish', () => {
-      // How long a watch waits says nothing about the server.
+      // Exclude watches from the latency metrics: their duration does not reflect the server's speed.
       if (isWatch(response)) return;
       this.#status.metrics.answered(method, response.statusCode, clock.now() - receivedAt);
     });
@@ -227,7 +230,7 @@ export class App implements Answerer {
     }
   }
 
-  /** Loaded when somebody asks: it is not needed to serve. */
+  /** Imports the profiling routes on first use, because normal operation does not need them. */
   async #makeProfiling(): Promise<Profiling> {
     const { Profiling } = await import('./pprof-routes.js');
     return new Profiling(this.#status);
@@ -236,7 +239,7 @@ export class App implements Answerer {
   #turnAway({ method }: IncomingMessage, response: ServerResponse, path: string): void {
     const { backend, v3 } = this.#options;
     this.#turnedAway += 1;
-    // Nothing of it was proposed: a client that knows other endpoints goes there.
+    // Nothing was proposed, so the client can safely retry on another endpoint.
     response.setHeader('Connection', 'close');
     if (v3?.turnAway(response, path) === true) return;
     const stopped = { code: 300, cause: 'etcdserver: server stopped', index: 0 };
@@ -261,10 +264,13 @@ export class App implements Answerer {
   }
 }
 
-/** Node also takes a line without a version, one with HTTP/2.0, and two hosts; Go does not. */
+/**
+ * Node accepts a request line without a version or with HTTP/2.0, and duplicate Host headers. Go
+ * rejects all three.
+ */
 function isHttp1(request: IncomingMessage): boolean {
   if (request.httpVersionMajor !== 1) return false;
-  // Of every request: Node's own view without merging would make a list of each header.
+  // This runs for every request, so avoid `headersDistinct`, which allocates an array per header.
   const { rawHeaders } = request;
   let hosts = 0;
   for (let i = 0; i < rawHeaders.length; i += 2) {
@@ -274,10 +280,10 @@ function isHttp1(request: IncomingMessage): boolean {
   return hosts < 2;
 }
 
-/** The path decoded, the query as it came. */
+/** `path` is percent-decoded, `query` is raw. */
 type Target = { readonly path: string; readonly query: string };
 
-/** Undefined for an escape that is none. */
+/** Returns undefined if the path has an invalid percent escape. */
 function readTarget(asked: string): Target | undefined {
   const url = originForm(asked);
   const question = url.indexOf('?');
@@ -286,14 +292,14 @@ function readTarget(asked: string): Target | undefined {
   return { path, query: question < 0 ? '' : url.slice(question + 1) };
 }
 
-/** A request to a proxy names the whole URL; path and query are what counts here. */
+/** Strips the scheme and host from an absolute URL, which is what clients send to a proxy. */
 function originForm(url: string): string {
   if (url.startsWith('/')) return url;
   const rest = url.replace(/^https?:\/\/[^/?]*/i, '');
   return rest.startsWith('/') ? rest : `/${rest}`;
 }
 
-/** Go's path.Clean with the trailing slash kept. */
+/** Like Go's path.Clean, but keeps a trailing slash. */
 export function cleanUrlPath(path: string): string {
   if (!path.includes('//') && !path.includes('/.')) return path === '' ? '/' : path;
   const parts: string[] = [];
@@ -306,7 +312,7 @@ export function cleanUrlPath(path: string): string {
   return path.endsWith('/') && clean !== '/' ? `${clean}/` : clean;
 }
 
-/** Go's html.EscapeString. */
+/** The replacements of Go's html.EscapeString. */
 const htmlEscapes: Readonly<Record<string, string>> = {
   '&': '&amp;',
   '<': '&lt;',
@@ -332,7 +338,7 @@ function redirect(
   response.end(request.method === 'HEAD' ? undefined : body);
 }
 
-/** Go's (*URL).EscapedPath. */
+/** Escapes a path like Go's (*URL).EscapedPath. */
 function encodePath(path: string): string {
   return encodeURI(path).replace(/[!*'()?#]/g, (found) => {
     return `%${found.charCodeAt(0).toString(16).toUpperCase()}`;

@@ -1,6 +1,6 @@
-// Bodies of /v2/auth as Go's decoder reads them: letters' case of a field does not count, null is
-// nothing, another type is a mistake. A field that is there twice is a mistake too: which of two
-// passwords counts must not be a question. Pure.
+// Parses /v2/auth request bodies like Go's JSON decoder: field names are case-insensitive, null
+// means absent, and a wrong type is an error. A duplicate field is also an error, so that it is
+// never ambiguous which password applies.
 import type { Patterns } from '../../auth/auth-data.js';
 import type { UserRequest } from './auth-changes.js';
 
@@ -11,10 +11,10 @@ export type RoleRequest = {
   readonly revoke: Patterns;
 };
 
-/** A body that cannot be read: etcd has one message for all of them. */
+/** Carries no message, because etcd reports all invalid bodies with the same one. */
 class Unreadable extends Error {}
 
-/** Undefined when the body is no JSON, or not of this form. */
+/** Returns undefined if the body is not JSON or has the wrong shape. */
 export function readUserBody(text: string): UserRequest | undefined {
   return unlessUnreadable(() => {
     const fields = fieldsOf(JSON.parse(text));
@@ -28,7 +28,7 @@ export function readUserBody(text: string): UserRequest | undefined {
   });
 }
 
-/** Undefined when the body is no JSON, or not of this form. */
+/** Returns undefined if the body is not JSON or has the wrong shape. */
 export function readRoleBody(text: string): RoleRequest | undefined {
   return unlessUnreadable(() => {
     const fields = fieldsOf(JSON.parse(text));
@@ -54,7 +54,7 @@ function unlessUnreadable<T>(read: () => T): T | undefined {
   }
 }
 
-/** The fields of an object by their names in lower case; none for null. */
+/** Returns an object's fields by lowercase name, or an empty map for null. */
 function fieldsOf(value: unknown): ReadonlyMap<string, unknown> {
   const fields = new Map<string, unknown>();
   if (value === null || value === undefined) return fields;

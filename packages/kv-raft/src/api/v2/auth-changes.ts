@@ -1,5 +1,6 @@
-// Changes of users, roles and the switch: read, decide, write by compare and swap, so that of two
-// changes at once none is lost (etcd overwrites). Everything goes through the log like a key.
+// Changes users, roles and the auth-enabled flag. Updates use compare-and-swap, so that concurrent
+// changes are not lost (etcd overwrites them). Auth data is replicated through the Raft log like
+// any key.
 import type { Command } from '@corral/store';
 import type { Backend, RequestFailure } from '../../member/backend.js';
 import {
@@ -21,23 +22,23 @@ import { mergeRole, mergeUser, refuse } from '../../auth/merge.js';
 import type { Merged, Refusal, RoleChange } from '../../auth/merge.js';
 import type { Passwords } from '../../auth/passwords.js';
 
-/** The cluster gave no result. */
+/** The request failed in the cluster, for example with a timeout. */
 export type Failed = { readonly ok: false; readonly failure: RequestFailure };
 export type Changed<T> = { readonly ok: true; readonly value: T } | Refusal | Failed;
 
 export type UserRequest = {
   readonly user: string;
-  /** '' when the request gives none. */
+  /** Empty if the request has no password. */
   readonly password: string;
   readonly roles: Names;
   readonly grant: readonly string[];
   readonly revoke: readonly string[];
 };
 
-/** How often a change is tried anew because another one came first. */
+/** Limit on the attempts of an update that conflicts with concurrent changes. */
 const attemptsMax = 16;
 
-/** Whether a write happened: a store's error code says why not. */
+/** The result of a write. `code` is the store's error code. */
 type Written = { readonly ok: true } | { readonly ok: false; readonly code: number } | Failed;
 
 export class AuthChanges {
@@ -49,7 +50,7 @@ export class AuthChanges {
     this.#passwords = passwords;
   }
 
-  /** 409 when there is one of this name. */
+  /** Fails with 409 if the user already exists. */
   async createUser({ user, password, roles }: UserRequest): Promise<Changed<User>> {
     if (password === '') return refuse(400, `Cannot create user ${user} with an empty password`);
     const hash = await this.#hash(user, password);
@@ -62,7 +63,7 @@ export class AuthChanges {
     return changed(made, written);
   }
 
-  /** Creates, or gives an existing user another password; `created` says which. */
+  /** Creates the user, or changes the password of an existing one. `created` tells which. */
   async createOrUpdateUser(
     request: UserRequest,
   ): Promise<{ readonly created: boolean; readonly outcome: Changed<User> }> {
@@ -73,11 +74,11 @@ export class AuthChanges {
     return { created, outcome };
   }
 
-  /** New password, grants, revocations. */
+  /** Applies a new password, and grants and revokes roles. */
   async updateUser({ user, password, grant, revoke }: UserRequest): Promise<Changed<User>> {
     let newHash: string | undefined;
     if (password !== '') {
-      // Nobody waits for a hash of a user who is not there.
+      // Check that the user exists before spending time on the hash.
       const fresh = await this.#backend.readBarrier();
       if (!fresh.ok) return fresh;
       if (this.#backend.auth.user(user) === undefined) return noUser(user);
@@ -105,7 +106,7 @@ export class AuthChanges {
       return refuse(404, `User ${name} does not exist`);
     }
     if (root === undefined || !written.ok) return changed(undefined, written);
-    // Somebody may have switched auth on meanwhile: without root nobody could switch it off.
+    // If auth was enabled concurrently, restore root: without it, auth could never be disabled.
     const after = await this.#backend.readBarrier();
     if (!after.ok) return after;
     if (!this.#backend.auth.enabled) return changed(undefined, written);
@@ -113,7 +114,7 @@ export class AuthChanges {
     return rootUserStays;
   }
 
-  /** 409 when there is one of this name. */
+  /** Fails with 409 if the role already exists. */
   async createRole(role: string, kv: Patterns): Promise<Changed<Role>> {
     if (role === rootName) return rootRoleStays;
     const made = { role, kv };
@@ -144,7 +145,7 @@ export class AuthChanges {
     return changed(undefined, written);
   }
 
-  /** Needs a user root; makes the role guest, with everything allowed, where there is none. */
+  /** Requires a root user. Creates the guest role, with full access, if it does not exist. */
   async enable(): Promise<Changed<undefined>> {
     const fresh = await this.#backend.readBarrier();
     if (!fresh.ok) return fresh;
@@ -159,7 +160,7 @@ export class AuthChanges {
     }
     const switched = await this.#switch('true', 'already enabled');
     if (!switched.ok) return switched;
-    // Somebody may have deleted root meanwhile.
+    // The root user may have been deleted concurrently.
     const after = await this.#backend.readBarrier();
     if (!after.ok || auth.user(rootName) !== undefined) return switched;
     await this.#switch('false', 'already disabled');
@@ -187,7 +188,7 @@ export class AuthChanges {
     return changed(undefined, written);
   }
 
-  /** Reads, merges and writes until nobody was faster. */
+  /** Reads, merges and writes, and retries if a concurrent change wins the compare-and-swap. */
   async #update<T>(target: {
     readonly path: string;
     readonly read: () => Held<T> | undefined;
@@ -236,7 +237,7 @@ export class AuthChanges {
     return this.#write({ kind: 'delete', path, dir: false, recursive: false });
   }
 
-  /** Everything below "/2" is made when first needed, in etcd's order: each counts as a change. */
+  /** Lazily creates the tree under "/2". The order is etcd's, because each write increments the store index. */
   async #ensureDirectories(): Promise<Written> {
     const directories = [authPrefix, usersPath, rolesPath].map((path): Command => {
       return { ...file(path, ''), kind: 'create', unique: false, dir: true };

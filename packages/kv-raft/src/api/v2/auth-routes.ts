@@ -1,4 +1,4 @@
-// /v2/auth: users, roles and the switch. (etcd 2.3 documentation, auth_api.md)
+// Handlers for /v2/auth: users, roles and enabling auth. See auth_api.md in the etcd 2.3 documentation.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Logger } from '@corral/kit';
 import { readBody } from '@corral/server-kit';
@@ -19,11 +19,11 @@ export type AuthRoutes = {
   readonly logger: Logger;
 };
 
-/** One request, past the questions whether it may be asked at all. */
+/** A request that has passed routing and authorization. */
 type Asked = AuthRoutes & {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  /** Of the user or role; '' for the others. */
+  /** The user or role name in the path; empty for other resources. */
   readonly name: string;
 };
 type Handler = (asked: Asked) => Promise<void> | void;
@@ -40,7 +40,7 @@ const resources: Readonly<Record<'enable' | 'users' | 'user' | 'roles' | 'role',
   role: resource({ GET: showRole, PUT: putRole, DELETE: deleteRole }),
 };
 
-/** `path` is decoded, clean and begins with /v2/auth. False: there is nothing of this name. */
+/** `path` must be decoded, canonical and start with /v2/auth. Returns false if no route matches. */
 export async function handleAuth(
   options: AuthRoutes,
   request: IncomingMessage,
@@ -74,7 +74,7 @@ export async function handleAuth(
   return true;
 }
 
-/** True when the sender is root, or auth is off; else the answer has been sent. */
+/** Returns true if the sender is root or auth is disabled. Otherwise sends an error response. */
 export async function admitRoot(
   gate: RootGate,
   request: IncomingMessage,
@@ -93,7 +93,7 @@ function resource(methods: Readonly<Record<string, Handler>>): Resource {
   return { allow: Object.keys(methods).join(','), methods: new Map(Object.entries(methods)) };
 }
 
-/** Members before 2.1 know no auth, and would let pass what others refuse. */
+/** Members older than 2.1 do not support auth, and would allow requests that the others reject. */
 function isCapable(clusterVersion: string | undefined): boolean {
   const [major = 0, minor = 0] = (clusterVersion ?? '0.0').split('.').map(Number);
   return major > 2 || (major === 2 && minor >= 1);
@@ -203,13 +203,13 @@ async function deleteRole(asked: Asked): Promise<void> {
   sendDone(asked, await asked.changes.deleteRole(asked.name), 'a role was deleted');
 }
 
-/** With whole roles; those that are gone are left out (etcd shows no user who has such a role). */
+/** Expands the user's roles and omits deleted ones. (etcd does not show a user with a deleted role at all.) */
 function userBody(backend: Backend, { user, roles }: User): object {
   const known = (roles ?? []).flatMap((name) => backend.auth.role(name)?.value ?? []);
   return known.length === 0 ? { user } : { user, roles: known.map(roleBody) };
 }
 
-/** The body, or undefined when an answer has been sent. */
+/** Returns the body, or undefined after sending a 413 response. */
 async function readText({ backend, request, response }: Asked): Promise<string | undefined> {
   const body = await readBody(request, bodyBytesMax);
   if (body !== undefined) return body.toString('utf8');
@@ -217,7 +217,7 @@ async function readText({ backend, request, response }: Asked): Promise<string |
   return undefined;
 }
 
-/** Never with a password. */
+/** The response never includes the password. */
 function sendUser(asked: Asked, status: number, outcome: Changed<User>): void {
   if (!accepted(asked, outcome, 'a user was changed')) return;
   const { user, roles } = outcome.value;
@@ -236,7 +236,7 @@ function sendDone(asked: Asked, outcome: Changed<undefined>, what: string): void
   sendText(response, 200, headers, '');
 }
 
-/** False when the outcome was a refusal, which has been sent. */
+/** Logs a successful change and returns true. Otherwise sends the error response and returns false. */
 function accepted<T>(
   { backend, logger, response, name }: Asked,
   outcome: Changed<T>,

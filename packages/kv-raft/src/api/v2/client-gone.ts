@@ -1,10 +1,13 @@
-// Whether a client of HTTP still waits for its answer.
+// Detects that an HTTP client no longer waits for its response.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
-/** Calls `callback`, maybe more than once, when nobody reads the response any more or will ever say more. */
+/**
+ * Calls `callback`, possibly more than once, when the response closes or the client closes its side
+ * of the connection.
+ */
 export function onGone(request: IncomingMessage, response: ServerResponse, tell: () => void): void {
   const { socket } = request;
-  // One that says no more has most likely gone, and waits for nothing. (Go's CloseNotifier)
+  // Like Go's CloseNotifier, treat a half-closed connection as a client that has gone.
   if (socket.readableEnded) tell();
   else socket.once('end', tell);
   response.on('close', () => {

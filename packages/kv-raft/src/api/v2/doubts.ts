@@ -1,23 +1,29 @@
-// Requests that etcd takes for something else than their sender means: a body that is no form by its
-// type, which stores the empty string; a parameter that does not exist, which compares nothing.
+// Detects requests that etcd silently misinterprets. A body whose content type is not a form stores
+// the empty string, and a misspelled parameter such as a condition has no effect.
 import { nearestName, pathForLog } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { IncomingMessage } from 'node:http';
 import { keyParamNames } from './keys-params.js';
 import type { ApiError } from './reply.js';
 
-/** What an answer depends on beside path and query; a request of Node's server is one. */
+/**
+ * The parts of a request that a response depends on, besides path and query. `IncomingMessage`
+ * satisfies this type.
+ */
 export type KeyRequest = Pick<IncomingMessage, 'method' | 'url' | 'headers' | 'socket'>;
 
-/** Between two lines of the log about the same: programs repeat their mistakes. */
+/** Minimum time between two warnings of the same kind, because programs repeat their mistakes. */
 const silenceMs = 60_000;
-/** Longer names are like none of ours. */
+/** Longer names cannot be a misspelling of a known parameter. */
 const nameLengthMax = 32;
-/** Names that are compared with ours: a form of 10 MiB may hold millions, and each takes its time. */
+/**
+ * Limit on the unknown names that are checked for typos. A 10 MiB form can hold millions, and each
+ * check is slow.
+ */
 const comparedMax = 32;
 
 export type DoubtsOptions = {
-  /** Refuse them (-strict-requests); else they are logged and taken as etcd takes them. */
+  /** Whether to reject suspicious requests (-strict-requests). Otherwise they are logged and handled as in etcd. */
   readonly strict: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -31,14 +37,14 @@ export class Doubts {
     this.#options = options;
   }
 
-  /** The refusal of a body that was not read because of its type. */
+  /** Reports a body that is ignored because of its content type. Returns an error in strict mode. */
   ofBody(request: KeyRequest): ApiError | undefined {
     const type = request.headers['content-type'] ?? '';
     const cause = `a body of type "${type}" is ignored: send it as application/x-www-form-urlencoded`;
     return this.#judge(request, { code: 210, cause, index: 0, status: 415 });
   }
 
-  /** The refusal of the first parameter that does not exist. */
+  /** Reports the first unknown parameter. Returns an error in strict mode. */
   ofNames(request: KeyRequest, names: Iterable<string>): ApiError | undefined {
     let compared = 0;
     for (const name of names) {
@@ -46,7 +52,7 @@ export class Doubts {
       compared += 1;
       if (compared > comparedMax) break;
       const near = name.length > nameLengthMax ? undefined : nearestName(name, [...keyParamNames]);
-      // What is like no parameter may be a part of a value that was not escaped: it is not logged.
+      // A name that resembles no parameter may be part of an unescaped value, so do not log it.
       if (near === undefined && !this.#options.strict) continue;
       const hint = near === undefined ? '' : `; did you mean "${near}"?`;
       const cause = `unknown parameter "${name}"${hint}`;

@@ -1,9 +1,9 @@
-// Serves whole, plain requests on keys (kit's whole-requests.ts) in front of Node's own parser; every other
-// one goes to Node's server with its connection. The answers are those of keys-routes.ts, in the bytes that
-// Node would send (fast-path.test.ts compares both).
+// Serves simple, complete key requests (see `FastPathParser` in @corral/kit) without Node's HTTP
+// parser. On any other request, the connection is passed to Node's server. The responses come from
+// keys-routes.ts and are byte for byte what Node would send, which fast-path.test.ts checks.
 //
-// A GET needs 0.6 of the CPU time that Node's parser takes with it, a quorum GET half: measured beside
-// the commit before with `npm run bench -- get quorum-get --against`.
+// A GET takes 60% of the CPU time that it takes through Node's parser, and a quorum GET 50%. This
+// was measured against the preceding commit with `npm run bench -- get quorum-get --against`.
 import { STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import { WholeRequests } from '@corral/kit';
@@ -15,25 +15,25 @@ import type { WatchReader } from './watch-reader.js';
 
 export interface Answerer {
   /**
-   * Undefined: this one is for Node's server. 'pieces': the reader that was made for it gets the answer,
-   * piece by piece. Never throws or rejects.
+   * Returns the response, or undefined to leave the request to Node's server. 'pieces' means that
+   * the response is streamed to the reader from `createReader`. Never throws or rejects.
    */
   answer(
     request: WholeRequest,
     makeReader: () => WatchReader,
   ): Answer | 'pieces' | Promise<Answer | 'pieces'> | undefined;
-  /** Connections end with their answer. */
+  /** If true, each connection is closed after its current response. */
   readonly isDraining: boolean;
 }
 
 type Leave = (bytes: Buffer) => void;
 
 export type FastPathOptions = {
-  /** A connection's request waits for its answer, or that for its reader. */
+  /** Called when a connection becomes busy: it awaits a response, or the client has yet to read one. */
   readonly onAsked: (socket: Socket) => void;
-  /** A connection has its answer. */
+  /** Called when a connection's response has been flushed. */
   readonly onAnswered: (socket: Socket) => void;
-  /** Connections without a request end after this time. */
+  /** Idle connections are closed after this time. */
   readonly idleMs: number;
 };
 
@@ -48,7 +48,7 @@ export class FastPath {
     this.options = options;
   }
 
-  /** Until this is called every request is for Node's server. */
+  /** Enables the fast path. Until then, every request goes to Node's server. */
   serve(answerer: Answerer, clock: Clock): void {
     this.#answerer = answerer;
     this.#clock = clock;
@@ -59,19 +59,19 @@ export class FastPath {
   }
 
   /**
-   * Serves a connection, of which `firstBytes` were read, until something comes that `fallback` has to take over,
-   * with what was read of it.
+   * Serves a connection, from which `firstBytes` were already read. On the first request that the
+   * fast path cannot handle, calls `fallback` with the unprocessed bytes.
    */
   take(socket: Socket, leave: Leave, firstBytes?: Buffer): void {
     new Conversation(this, socket, leave).begin(firstBytes);
   }
 
-  /** The request in `bytes`, if this is for it. */
+  /** Parses the request at the start of `bytes`. Returns undefined if it is not eligible for the fast path. */
   read(bytes: Buffer, socket: Socket): WholeRequest | undefined {
     return this.#requests.read(bytes, socket);
   }
 
-  /** Of the Date header. */
+  /** The value of the Date header, cached for one second. */
   date(): string {
     const second = Math.floor((this.#clock?.wallTime() ?? 0) / 1000);
     if (second !== this.#date.second) {
@@ -82,23 +82,24 @@ export class FastPath {
 }
 
 /**
- * One connection. Its requests are answered one after the other. What comes while one waits for its answer,
- * or while an answer waits for its reader, stays in the socket, in order. The connection is paused only when
- * there is something: to pause and resume it for each request takes 3 percent of a member's time.
+ * Serves the requests of one connection sequentially. Data that arrives while a response is pending
+ * or unflushed stays in the socket's buffer, in order. The socket is paused only if there is such
+ * data, because pausing and resuming it for every request costs 3% of a member's time.
  */
 class Conversation {
   readonly #path: FastPath;
   readonly #socket: Socket;
   readonly #leaveTo: Leave;
   #waits = false;
-  /** It reads an answer in pieces. */
+  /** Set while a response is being streamed. */
   #reader: SocketReader | undefined;
   /**
-   * Something came behind a watch. Until that ends the connection is not read, and whoever left it is
-   * noticed by the silence only. (Node's server reads on; no client that we know does this.)
+   * True if a request was pipelined after a watch. The socket is not read until the watch ends, so
+   * only the idle timeout can detect a disconnect. (Node's server keeps reading. No known client
+   * pipelines after a watch.)
    */
   #isHeldUp = false;
-  /** The client will say no more. */
+  /** True once the client has half-closed the connection. */
   #isOver = false;
 
   constructor(path: FastPath, socket: Socket, leave: Leave) {
@@ -119,7 +120,10 @@ class Conversation {
     if (firstBytes !== undefined) this.#onData(firstBytes);
   }
 
-  /** Requests that come in one piece are answered in one, as far as their answers are there at once. */
+  /**
+   * Requests that arrive in one chunk get their responses in one write, as far as those are
+   * available synchronously.
+   */
   readonly #onData = (chunk: Buffer): void => {
     const socket = this.#socket;
     let rest = chunk;
@@ -141,12 +145,12 @@ class Conversation {
     socket.uncork();
   };
 
-  /** What comes now waits in the socket. */
+  /** While the connection is busy, new data stays in the socket's buffer. */
   #isBusy(): boolean {
     return this.#waits || this.#socket.isPaused() || !this.#socket.writable;
   }
 
-  /** False: this one is for Node's server. */
+  /** Returns false if the request must go to Node's server. */
   #take(request: WholeRequest): boolean {
     const answer = this.#path.answerer?.answer(request, this.#makeReader);
     if (answer === undefined) return false;
@@ -176,7 +180,7 @@ class Conversation {
   };
 
   readonly #onTimeout = (): void => {
-    // Of who is held up behind a watch nobody sees whether it is still there.
+    // A socket that is blocked by a watch is not read, so a disconnect would go unnoticed.
     if (!this.#waits || this.#isHeldUp) this.#socket.destroy();
   };
 
@@ -191,7 +195,8 @@ class Conversation {
       headOf: (headers) => this.#headOf(200, headers, false),
       onEnd: () => {
         this.#endWatch();
-        // Its head said that the connection stays. What it carries next is told when the member drains.
+        // The response head promised keep-alive. If the member is draining, the next request on
+        // this connection is told so.
         this.#goOn(!this.#socket.writableNeedDrain, this.#isOver);
       },
     });
@@ -204,7 +209,7 @@ class Conversation {
     this.#reader = undefined;
   }
 
-  /** The answer has left. */
+  /** Called when the response has been flushed. */
   readonly #onRead = (): void => {
     if (this.#reader !== undefined) return;
     this.#path.options.onAnswered(this.#socket);
@@ -236,7 +241,7 @@ class Conversation {
     this.#goOn(socket.write(text, bytes === body.length ? 'latin1' : 'utf8'), isLast);
   }
 
-  /** Without `bytes` the body comes in chunks. */
+  /** Without `bodyBytes`, the response uses chunked encoding. */
   #headOf(status: number, headers: readonly string[], isLast: boolean, bytes?: number): string {
     let text = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n`;
     for (let i = 0; i + 1 < headers.length; i += 2) text += `${headers[i]}: ${headers[i + 1]}\r\n`;
@@ -250,11 +255,11 @@ class Conversation {
     return this.#isOver || this.#path.answerer?.isDraining === true;
   }
 
-  /** An answer is written; `isFlushed`: the system has taken all of it. */
+  /** Continues after a response was written. `isFlushed` is false if the socket applies backpressure. */
   #goOn(isRead: boolean, isLast: boolean): void {
     const socket = this.#socket;
     if (isLast) {
-      // Whatever else was asked is not taken.
+      // Ignore any further requests.
       socket.off('data', this.#onData);
       socket.destroySoon();
     }
@@ -267,5 +272,5 @@ class Conversation {
   }
 }
 
-/** As Node's server says it, with the time-out of listeners.ts. */
+/** The headers that Node's server sends, with the keep-alive timeout from listeners.ts. */
 const keepAliveLines = 'Connection: keep-alive\r\nKeep-Alive: timeout=300\r\n';

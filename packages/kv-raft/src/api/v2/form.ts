@@ -1,5 +1,6 @@
-// Query strings and form bodies, as the net/url of etcd 2.3's Go reads them: pairs by "&" or ";",
-// "+" is a blank, a bad escape is an error, the first value of a name counts.
+// Parses query strings and form bodies like net/url in the Go version of etcd 2.3: "&" or ";"
+// separates pairs, "+" is a space, an invalid escape is an error, and the first value of a name
+// wins.
 
 export type FormResult =
   | { readonly ok: true; readonly values: ReadonlyMap<string, string> }
@@ -7,13 +8,16 @@ export type FormResult =
 
 const noValues: ReadonlyMap<string, string> = new Map();
 
-/** Names and first values, or the text of Go's error. */
+/** Returns the first value of each name, or Go's error message. */
 export function parseForm(text: string): FormResult {
   if (text === '') return { ok: true, values: noValues };
   const values = new Map<string, string>();
   const separator = text.includes(';') ? /[&;]/g : /&/g;
   let start = 0;
-  /** The next one at or behind `start`: looked for once, or many names without values take minutes. */
+  /**
+   * Index of the next "=" at or after `start`. It is cached, because searching again for each of
+   * many names without a value would take minutes.
+   */
   let equals = -1;
   while (start <= text.length) {
     separator.lastIndex = start;
@@ -32,7 +36,7 @@ export function parseForm(text: string): FormResult {
   return { ok: true, values };
 }
 
-/** Percent-decoding; bytes that are not UTF-8 become U+FFFD. */
+/** Decodes percent escapes. Invalid UTF-8 becomes U+FFFD. */
 export function unescape(
   text: string,
   plusIsBlank: boolean,

@@ -1,25 +1,24 @@
-// /metrics: what the HTTP side counts, and beside it all that the member and its process tell of
-// themselves, with the names of etcd 2.3 and those of 3.4 for the same figures.
-// (etcd 2.3 documentation, metrics.md)
+// Serves /metrics: the HTTP metrics, plus those of the member and its process. Metrics appear under
+// both their etcd 2.3 and their 3.4 names. See metrics.md in the etcd 2.3 documentation.
 import { Counter, Durations, doublingBounds, processFigures, renderFamily } from '@corral/kit';
 import type { StoreStats } from '@corral/store';
 import type { Backend } from '../../member/backend.js';
 import type { MemberMetrics } from '../../member/member-metrics.js';
 
-/** Names that end like a counter's and are none. */
+/** Gauges whose names end in `_total`, like a counter's. */
 const gauges: ReadonlySet<string> = new Set([
   'etcd_server_pending_proposal_total',
   'etcd_server_file_descriptors_used_total',
   'etcd_server_snapshot_apply_in_progress_total',
 ]);
 
-/** What etcd calls figures of the process beside their usual names. */
+/** etcd's additional names for standard process metrics. */
 const aliases: ReadonlyMap<string, readonly string[]> = new Map([
   ['process_open_fds', ['etcd_server_file_descriptors_used_total', 'os_fd_used']],
   ['process_max_fds', ['os_fd_limit']],
 ]);
 
-/** Requests by method, failures by method and status, durations of what succeeded. */
+/** Counts requests by method and failures by method and status, and records the latency of successful requests. */
 export class HttpMetrics {
   readonly #member: MemberMetrics | undefined;
   readonly #received = new Counter('etcd_http_received_total');
@@ -46,18 +45,17 @@ export class HttpMetrics {
     this.#watches += 1;
   }
 
-  /** What /health was answered. */
   healthTold(isHealthy: boolean): void {
     (isHealthy ? this.#healthy : this.#unhealthy).add();
   }
 
-  /** `durationMs` from the request's head to the last byte of the answer. */
+  /** `durationMs` runs from receiving the request head to sending the last byte of the response. */
   answered(method: string, status: number, durationMs: number): void {
     if (status >= 400) this.#failed.add(`method="${method}",code="${status}"`);
     else this.#durations.add(durationMs, `method="${method}"`);
   }
 
-  /** All that the member tells of itself, and `extraLines` lines. */
+  /** Renders all metrics in the Prometheus text format, followed by `extraLines`. */
   async render(backend: Backend, more: readonly string[] = []): Promise<string> {
     const { server, cluster } = backend.versions;
     const about = [

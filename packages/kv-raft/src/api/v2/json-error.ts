@@ -1,14 +1,14 @@
-// What Go's decoder says of a text that is no JSON: clients and people know these words.
-// (encoding/json, scanner.go)
+// Reproduces the syntax error messages of Go's JSON decoder (encoding/json, scanner.go), which
+// clients and users recognize.
 
 const literals: Readonly<Record<string, string>> = { t: 'true', f: 'false', n: 'null' };
-/** Objects and lists in one another; the stack bears more. (Go: 10,000) */
+/** Maximum nesting depth, well within the stack's capacity. Go allows 10,000. */
 const depthMax = 1_000;
 const tooShort = 'unexpected end of JSON input';
 
 class NotJson extends Error {}
 
-/** For a text that JSON.parse has refused. */
+/** Returns Go's error message for a text that `JSON.parse` has rejected. */
 export function goJsonError(text: string): string {
   try {
     const end = skipBlanks(text, skipValue(text, 0, 0));
@@ -20,7 +20,7 @@ export function goJsonError(text: string): string {
   }
 }
 
-/** All of these take a position and give the one behind what they skip. */
+/** Each `skip` function takes a start offset and returns the offset just after the skipped text. */
 function skipValue(text: string, start: number, depth: number): number {
   if (depth > depthMax) throw new NotJson('exceeded max depth');
   const at = skipBlanks(text, start);

@@ -1,11 +1,15 @@
-// JSON as Go writes it: <, > and & escaped, control characters as \u00XX but for \t \n \r,
-// and U+FFFD escaped: that is what bytes have become that were no UTF-8.
+// Encodes JSON as Go does. <, > and & are escaped, and control characters other than \t, \r and
+// newline become \u00XX. U+FFFD is escaped too, because it stands for bytes that were not valid
+// UTF-8.
 
-/** Names what needs no escape: V8 looks through a text a third faster than for a list of what does. */
+/** A negated list of the safe characters, which V8 scans a third faster than a list of the unsafe ones. */
 const special = /[^ !#-%'-;=?-[\]-~\u0080-\u2027\u202a-\ufffc\ufffe\uffff]/;
 const escapes = /[<>&\u2028\u2029\ufffd]|\\[bf\\"]/g;
 
-/** What JSON.stringify leaves as it is. V8 replaces one character by a fixed text many times faster than by a function. */
+/**
+ * Characters that `JSON.stringify` does not escape. V8 replaces with a fixed string many times
+ * faster than with a callback.
+ */
 const unescaped = [
   [/</g, '\\u003c'],
   [/>/g, '\\u003e'],
@@ -15,22 +19,22 @@ const unescaped = [
   [/\ufffd/g, '\\ufffd'],
 ] as const;
 
-/** A JSON string, quotes included. */
+/** Encodes a JSON string, including the quotes. */
 export function goString(text: string): string {
   if (!special.test(text)) return `"${text}"`;
-  // Of these it would write short forms.
+  // `JSON.stringify` would write these as \b and \f, unlike Go.
   if (text.includes('\b') || text.includes('\f')) return goJson(text);
   let json = JSON.stringify(text);
   for (const [character, escape] of unescaped) json = json.replace(character, escape);
   return json;
 }
 
-/** A whole value; for answers that are not on the hot path. */
+/** Encodes any value. Use it for responses that are not on the hot path. */
 export function goJson(value: unknown): string {
   return JSON.stringify(value).replace(escapes, escapeOne);
 }
 
-/** A field of a parsed object as Go's decoder finds it: letters' case does not count. */
+/** Looks up a field of a parsed object case-insensitively, as Go's decoder does. */
 export function goField(parsed: unknown, name: string): unknown {
   if (typeof parsed !== 'object' || parsed === null) return undefined;
   const fields = parsed as Readonly<Record<string, unknown>>;

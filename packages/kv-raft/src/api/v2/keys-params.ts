@@ -1,17 +1,21 @@
-// What a request on a key asks for: parameters of query and form, checked in etcd's order, so that
-// of several mistakes the same one is reported. Pure. (etcd 2.3, etcdhttp/client.go parseKeyRequest)
+// Parses the query and form parameters of a key request. They are validated in etcd's order, so
+// that a request with several errors reports the same one (etcd 2.3, `parseKeyRequest` in
+// etcdhttp/client.go).
 import type { ApiError } from './reply.js';
 
 export type KeyMethod = 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
 
 export type KeyParams = {
   readonly value: string;
-  /** Seconds; undefined = not given. */
+  /** In seconds; undefined if absent. */
   readonly ttl: number | undefined;
   readonly dir: boolean;
   readonly prevValue: string | undefined;
   readonly prevIndex: number;
-  /** Its digits where a number cannot hold them: no index is as large, but the refusal names it. */
+  /**
+   * The exact digits of `prevIndex` if it is not a safe integer. No real index is that large, but
+   * the error message quotes it.
+   */
   readonly prevIndexText: string | undefined;
   readonly prevExist: boolean | undefined;
   readonly refresh: boolean;
@@ -24,7 +28,7 @@ export type KeyParams = {
   readonly noValueOnSuccess: boolean;
 };
 
-/** By these names they are sent. */
+/** The names of all valid query and form parameters. */
 export const keyParamNames: ReadonlySet<string> = new Set([
   'value',
   'ttl',
@@ -46,7 +50,10 @@ export type KeyParamsResult =
   | { readonly ok: true; readonly params: KeyParams }
   | { readonly ok: false; readonly error: ApiError };
 
-/** In nanoseconds this is 2^63; with more, etcd's keys are permanent or gone at once. */
+/**
+ * The largest TTL that fits in 2^63 nanoseconds. With a larger one, etcd makes the key permanent or
+ * expires it at once.
+ */
 const ttlMax = 9_223_372_036n;
 const uint64Max = 18_446_744_073_709_551_615n;
 
@@ -59,7 +66,7 @@ class Bad extends Error {
   }
 }
 
-/** `query` and `form` as parsed; values of the form win. */
+/** Form values take precedence over query values. */
 export function readKeyParams(
   method: KeyMethod,
   query: ReadonlyMap<string, string>,
@@ -149,7 +156,7 @@ function readTtl(text: string | undefined): number | undefined {
 }
 
 function unsigned(text: string): bigint | undefined {
-  // Zeros in front count for nothing; what is longer than 20 digits is above 2^64 in any case.
+  // Ignore leading zeros. More than 20 significant digits always exceed 2^64.
   const digits = /^0*(\d{1,20})$/.exec(text)?.[1];
   if (digits === undefined) return undefined;
   const value = BigInt(digits);

@@ -1,4 +1,4 @@
-// /v2/keys: a request becomes a command for the log, a read of the store, or a watch.
+// Handles /v2/keys. Each request becomes a Raft proposal, a read of the store, or a watch.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '@corral/kit';
 import { readBody } from '@corral/server-kit';
@@ -43,13 +43,13 @@ export type KeysOptions = {
 
 const formType = 'application/x-www-form-urlencoded';
 const noForm: ReadonlyMap<string, string> = new Map();
-/** Go's limit for forms; there is no other limit on a value. */
+/** Go's size limit for forms, which is also the only built-in limit on a value. */
 const formBytesMax = 10 * 1024 * 1024;
 const noBody = Buffer.alloc(0);
-/** A listing of up to so many characters is made at once. */
+/** Listings of up to this many characters are rendered in one go. Longer ones are streamed. */
 const wholeLengthMax = 64 * 1024;
 
-/** `path` is decoded and clean: "/v2/keys" or "/v2/keys/…". */
+/** `path` is decoded and canonical: "/v2/keys" or "/v2/keys/…". */
 export async function handleKeys(
   options: KeysOptions,
   request: IncomingMessage,
@@ -80,7 +80,7 @@ export async function handleKeys(
   if (answer !== undefined) send(response, answer, isHead);
 }
 
-/** Gives back what is whole. */
+/** Starts streaming a watch or a large listing. If there is a complete response to send instead, returns it. */
 export function giveInPieces(
   { watches }: KeysOptions,
   told: Told,
@@ -92,15 +92,15 @@ export function giveInPieces(
   return undefined;
 }
 
-/** A watch: its answers follow, one after the other. */
+/** A request for a watch, whose events are streamed. */
 type WatchAsked = { readonly watch: KeyParams; readonly key: string };
-/** A listing that is too long to be made at once. */
+/** A listing that is too large to render in one go. */
 type LongListing = { readonly headers: string[]; readonly rest: LongAnswer };
 export type Told = Answer | WatchAsked | LongListing;
 
 /**
- * The answer to a whole request, at once where nothing has to be waited for. `body` is undefined when
- * it is larger than allowed.
+ * Executes a fully received request, synchronously if possible. `body` is undefined if it exceeds
+ * the size limit.
  */
 export function answerKeys(
   options: KeysOptions,
@@ -145,7 +145,7 @@ export function answerKeys(
   );
 }
 
-/** Undefined when the sender may. */
+/** Returns an error response, or undefined if the sender has access. */
 async function refusalOf(
   { backend, gate }: KeysOptions,
   request: KeyRequest,
@@ -223,13 +223,13 @@ async function answerWrite(
   return { status, headers: stateHeaders(backend, event.storeIndex), body };
 }
 
-/** "[18446744073709551615 != 7]" as it was asked, not as the nearest number. */
+/** Makes a cause such as "[18446744073709551615 != 7]" show the requested index, not the nearest double. */
 function withWholeIndex(cause: string, { prevIndexText }: KeyParams): string {
   if (prevIndexText === undefined) return cause;
   return cause.replace(/\[[^[\]]+ != (\d+)\]$/, `[${prevIndexText} != $1]`);
 }
 
-/** Which operation a request means. (etcd 2.3, etcdserver/server.go applyRequest) */
+/** Chooses the store operation for a request, like `applyRequest` in etcd 2.3's etcdserver/server.go. */
 function commandOf(
   method: 'PUT' | 'POST' | 'DELETE',
   path: string,
@@ -244,7 +244,8 @@ function commandOf(
   }
   const { value } = params;
   const expiration = expirationOf(params.ttl, clock);
-  // A new directory has no value; an update or a swap knows files only, and takes the value.
+  // A new directory has no value. Update and compare-and-swap apply only to files, so they keep the
+  // value.
   const fresh = { path, value: dir ? '' : value, dir, expiration, refresh };
   const content = { path, value, dir, expiration, refresh };
   if (method === 'POST') return { kind: 'create', ...fresh, unique: true };
@@ -254,7 +255,7 @@ function commandOf(
   return { kind: 'set', ...fresh };
 }
 
-/** The member that takes the request turns a ttl into a time, by its own clock. */
+/** The member that receives the request converts the TTL to an absolute time, using its own clock. */
 function expirationOf(ttl: number | undefined, clock: Clock): number | undefined {
   return ttl === undefined ? undefined : Math.round(clock.wallTime()) + ttl * 1000;
 }
@@ -267,13 +268,13 @@ function readForm(
   | {
       readonly ok: true;
       readonly values: ReadonlyMap<string, string>;
-      /** There was a body, and it was no form. */
+      /** True if the request had a body that is not a form. */
       readonly isIgnored: boolean;
     }
   | { readonly ok: false; readonly error: ApiError } {
   const type = mediaType(request.headers['content-type']);
   if (!type.ok) return badForm(type.message);
-  // Any other type is no form: etcd then stores the empty string.
+  // Like etcd, ignore a body of any other content type, which stores the empty string.
   if (type.type !== formType) return { ok: true, values: noForm, isIgnored: body?.length !== 0 };
   if (body === undefined) {
     const { ok, error } = badForm('http: POST too large');
@@ -285,7 +286,7 @@ function readForm(
     : badForm(parsed.message);
 }
 
-/** The largest form that is read. */
+/** The maximum size of a form body. */
 export function formBytesOf(limits: RequestLimits): number {
   return limits.formBytes > 0 ? limits.formBytes : formBytesMax;
 }
@@ -294,7 +295,7 @@ function badForm(cause: string): { readonly ok: false; readonly error: ApiError 
   return { ok: false, error: { code: 210, cause, index: 0 } };
 }
 
-/** '' for none. */
+/** The type is empty if the header is missing. */
 function mediaType(header: string | undefined): MediaTypeResult {
   if (header === undefined || header === '') return { ok: true, type: '' };
   if (header === formType) return { ok: true, type: formType };

@@ -1,23 +1,26 @@
-// Answers that are made while they are read. Each time the event loop comes round, one of them goes on by some
-// pieces, and only if its reader has taken those before: a member serves others meanwhile, and holds no more
-// than these of each.
+// Streams large listings, rendering them as the client reads. Each event-loop iteration advances
+// one response by a few chunks, and only if its client has consumed the previous ones. This keeps
+// the member responsive and bounds the memory per response.
 import type { Clock } from '@corral/kit';
 import type { Listing } from '@corral/store';
 import type { ListingText } from './render.js';
 import type { WatchReader } from './watch-reader.js';
 
-/** V8 puts longer strings where each costs a multiple. */
+/** V8 allocates longer strings in its large object space, which is several times more expensive. */
 const pieceLength = 120 * 1024;
-/** Made in about a millisecond. */
+/** Rendering this many chunks takes about a millisecond. */
 const piecesPerTurn = 2;
-/** At once on a member; each keeps a list of the directories that it is in. */
+/**
+ * Limit on a member's concurrent large responses. Each holds the child lists of the directories
+ * that it is traversing.
+ */
 const answersMax = 64;
-/** A reader that has taken nothing for so long makes room for others. */
+/** At the limit, a response whose client has read nothing for this long is aborted to make room for a new one. */
 const stalledMs = 10_000;
 
 export type LongAnswersOptions = {
   readonly clock: Clock;
-  /** Runs a piece behind the input that is there; default setImmediate. */
+  /** Runs a function after pending I/O has been processed. Default: `setImmediate`. */
   readonly defer?: ((run: () => void) => void) | undefined;
 };
 
@@ -25,7 +28,7 @@ export class LongAnswers {
   readonly #clock: Clock;
   readonly #defer: (run: () => void) => void;
   readonly #open = new Set<LongAnswer>();
-  /** Those whose readers wait, in the order of their turns. */
+  /** Responses whose clients can take more data, in round-robin order. */
   readonly #due = new Set<LongAnswer>();
   #isScheduled = false;
 
@@ -38,7 +41,10 @@ export class LongAnswers {
     return this.#open.size;
   }
 
-  /** Keeps the moment of a listing, of which `firstChunk` is told. Undefined: there are too many. */
+  /**
+   * Pins the listing at its current state, so that the text after `firstChunk` can be streamed.
+   * Returns undefined if too many responses are open.
+   */
   hold(listing: Listing, text: ListingText, first: string): LongAnswer | undefined {
     if (this.#open.size >= answersMax) this.#makeRoom();
     if (this.#open.size >= answersMax) return undefined;
@@ -81,10 +87,10 @@ export class LongAnswers {
   }
 }
 
-/** Has to be begun or broken off. */
+/** A streamed listing. Its owner must call either `start` or `abort`. */
 export class LongAnswer {
   isOver = false;
-  /** Since when its reader has taken nothing. */
+  /** The time since which the client has read nothing. */
   waitsSince: number | undefined;
   readonly #listing: Listing;
   readonly #text: ListingText;
@@ -132,7 +138,7 @@ export class LongAnswer {
     this.#goOnLater();
   }
 
-  /** Its reader is not there, or has to make room: the answer does not come to its end. */
+  /** Abandons the response, because the client has gone or the response was evicted. */
   readonly breakOff = (): void => {
     if (this.isOver) return;
     const reader = this.#reader;
@@ -140,7 +146,7 @@ export class LongAnswer {
     reader?.destroy();
   };
 
-  /** If its reader has not taken all, it hears of that. */
+  /** Under backpressure, the 'drain' event resumes the response later. */
   #goOnLater(): void {
     this.#onChange(this.#reader?.stream.writableNeedDrain === false);
   }

@@ -1,19 +1,20 @@
-// Content-Types as Go's mime.ParseMediaType reads them, with its errors: they end up in answers.
+// Parses Content-Type headers like Go's mime.ParseMediaType. Its error messages are reproduced
+// because they appear in responses.
 
 export type MediaTypeResult =
   | { readonly ok: true; readonly type: string }
   | { readonly ok: false; readonly message: string };
 
 const notParameter: MediaTypeResult = { ok: false, message: 'mime: invalid media parameter' };
-/** RFC 1521 and RFC 2045: a token is of ASCII without blanks and tspecials. */
+/** A token is ASCII without spaces or tspecials (RFC 1521 and RFC 2045). */
 const token = /^[!#$%&'*+\-.^_`|~0-9A-Za-z{}]+/;
 /**
- * A text in quotes; only specials are escaped by a backslash, any other backslash is itself. No two
- * of the ways to go on begin alike: else a header could keep this busy for ever.
+ * A quoted string. A backslash escapes only tspecials and is otherwise literal. The alternatives
+ * are mutually exclusive, so that a header cannot cause catastrophic backtracking.
  */
 const quoted = /^"(?:[^"\\\r\n]|\\[()<>@,;:\\"/[\]?=]|\\(?![()<>@,;:\\"/[\]?=]))*"/;
 
-/** The type in lower case without its parameters, or what is wrong with the header. */
+/** Returns the lowercase media type without its parameters, or an error message. */
 export function parseMediaType(header: string): MediaTypeResult {
   const semicolon = header.indexOf(';');
   const type = (semicolon < 0 ? header : header.slice(0, semicolon)).trim().toLowerCase();
@@ -34,7 +35,7 @@ function wrongType(type: string): string | undefined {
   return undefined;
 }
 
-/** `text` begins with a semicolon. */
+/** `text` starts with a semicolon. */
 function checkParameters(text: string, type: string): MediaTypeResult {
   const names = new Set<string>();
   let rest = text.trimStart();

@@ -1,4 +1,5 @@
-// /v2/members: list, add, remove, update. (etcd 2.3 documentation, members_api.md)
+// Handlers for /v2/members: list, add, remove and update. See members_api.md in the etcd 2.3
+// documentation.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { errorMessage } from '@corral/kit';
 import { parseUrl, readBody } from '@corral/server-kit';
@@ -18,7 +19,7 @@ type MembersOptions = {
   readonly v3?: V3Routes | undefined;
 };
 
-/** `path` begins with /v2/members. */
+/** `path` starts with /v2/members. */
 export async function handleMembers(
   { backend, gate, v3 }: MembersOptions,
   request: IncomingMessage,
@@ -61,10 +62,13 @@ export async function handleMembers(
   }
 }
 
-/** A member that lags may not know yet that v3 authentication is on. False when a response has been sent. */
+/**
+ * Waits for a read barrier, because a lagging member may not know yet that v3 auth is enabled.
+ * Returns false after sending an error response.
+ */
 async function catchUp(backend: Backend, response: ServerResponse): Promise<boolean> {
   let outcome = await backend.readBarrierV3();
-  // A change of the v2 API outlasts an election.
+  // Retry once, because in the v2 API a membership change survives a leader election.
   if (!outcome.ok && outcome.failure === 'E_RAFT_LEADER_CHANGED') {
     outcome = await backend.readBarrierV3();
   }
@@ -109,13 +113,13 @@ function answerChange(
   response.end();
 }
 
-/** Undefined when an answer has been sent. */
+/** Returns undefined after sending an error response. */
 async function readPeerUrls(
   backend: Backend,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<readonly string[] | undefined> {
-  // As etcd 3 has it: a parameter makes letters' case count for nothing.
+  // As in etcd 3, the type is case-insensitive only if the header has a parameter.
   const header = request.headers['content-type'] ?? '';
   const semicolon = header.indexOf(';');
   const type = semicolon < 0 ? header : header.slice(0, semicolon).trim().toLowerCase();
@@ -137,7 +141,7 @@ async function readPeerUrls(
   }
 }
 
-/** JSON, or an error in the words of Go's decoder. */
+/** Parses JSON, and throws with the error message of Go's decoder. */
 function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -182,7 +186,7 @@ function sendRefusal(
       }
       break;
     case 'learner':
-      // Only the v3 API asks for what is refused so.
+      // Only v3 requests can be rejected for this reason.
       sendMessage(response, backend.clusterId, 500, `learner: ${refusal.problem}`);
       break;
     case 'unsafe':
@@ -202,7 +206,7 @@ function sendJson(response: ServerResponse, backend: Backend, status: number, bo
   sendText(response, status, headers, body);
 }
 
-/** Hex without leading zeros; undefined when an answer has been sent. */
+/** Returns the member ID in hex without leading zeros, or undefined after sending an error response. */
 function readId(backend: Backend, response: ServerResponse, text: string): string | undefined {
   if (text === '') {
     sendMethodNotAllowed(response, undefined, ['X-Etcd-Cluster-Id', backend.clusterId]);

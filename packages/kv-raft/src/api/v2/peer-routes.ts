@@ -1,5 +1,5 @@
-// What the peer port answers to HTTP: /members and /version, for joining members, real etcd proxies
-// and etcdctl. A real etcd that tries to speak Raft here is told why it cannot.
+// The HTTP routes of the peer port: /members and /version, for joining members, real etcd proxies
+// and etcdctl. A real etcd member that sends Raft messages here gets an explanatory error.
 import type { RequestListener } from 'node:http';
 import type { Logger } from '@corral/kit';
 import type { Backend } from '../../member/backend.js';
@@ -17,7 +17,7 @@ export function peerHttpHandler(backend: () => Backend, logger: Logger): Request
       }
       const { clusterId } = backend();
       const headers = ['Content-Type', 'application/json', 'X-Etcd-Cluster-Id', clusterId];
-      // Loaded when somebody asks: it is not needed to serve.
+      // Imported on first use, because normal operation does not need it.
       import('@corral/etcd-client').then(
         ({ renderMembers }) => {
           sendText(response, 200, headers, renderMembers(backend().members()));

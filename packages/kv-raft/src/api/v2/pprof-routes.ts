@@ -1,6 +1,6 @@
-// /debug/pprof/ with -enable-pprof: what Node can tell of itself, in the formats of its own tools. The
-// paths are Go's; its profiles of goroutines, threads and locks have no counterpart. A heap snapshot
-// holds every key and value, so with authentication only root gets any of it (etcd asks nobody).
+// Serves /debug/pprof/ (-enable-pprof) with Node's profiles, in the formats of Node's tools. The
+// paths are Go's, but its goroutine, thread and lock profiles have no counterpart. A heap snapshot
+// contains every key and value, so with auth enabled all paths require root (etcd does not check).
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Session } from 'node:inspector/promises';
 import { pipeline } from 'node:stream/promises';
@@ -31,14 +31,17 @@ cmdline               command line
 
 export class Profiling {
   readonly #options: ProfilingOptions;
-  /** One at a time: both slow the server down, and the profiler is one for the process. */
+  /**
+   * Only one profile or snapshot runs at a time: both slow the server down, and the process has a
+   * single profiler.
+   */
   #busy = false;
 
   constructor(options: ProfilingOptions) {
     this.#options = options;
   }
 
-  /** Answers what is below /debug/pprof. */
+  /** Handles a request under /debug/pprof. */
   async handle(
     request: IncomingMessage,
     response: ServerResponse,
@@ -113,7 +116,8 @@ export class Profiling {
 
 async function sendHeap(response: ServerResponse): Promise<void> {
   response.writeHead(200, download('heap.heapsnapshot'));
-  // A client that goes away in the middle ends both ends; there is nobody to tell.
+  // If the client disconnects, `pipeline` destroys both streams, and there is no one to report the
+  // error to.
   await pipeline(getHeapSnapshot(), response).catch(() => undefined);
 }
 

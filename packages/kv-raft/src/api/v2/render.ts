@@ -1,10 +1,10 @@
-// Events as the v2 API shows them: field order and spacing are etcd's, keys lose the store's own
-// prefix. (etcd 2.3 documentation, api.md)
+// Renders events as v2 API JSON, with etcd's field order and spacing. The store's internal prefix
+// is removed from keys. See api.md in the etcd 2.3 documentation.
 import type { Event, Listing, ListingPart, NodeView } from '@corral/store';
 import { keysPrefix } from '../../member/backend.js';
 import { goString } from './json.js';
 
-/** `{"action":…,"node":…,"prevNode":…}` and a newline. `now` is epoch milliseconds. */
+/** Renders `{"action":…,"node":…,"prevNode":…}` and a newline. `now` is in epoch milliseconds. */
 export function renderEvent(
   { action, node, prevNode }: Pick<Event, 'action' | 'node' | 'prevNode'>,
   now: number,
@@ -13,19 +13,19 @@ export function renderEvent(
   return `{"action":"${action}","node":${renderLeaf(node, now)}${before}}\n`;
 }
 
-/** A step without text takes as long as so many characters. */
+/** A listing step that produces no text costs about as much time as rendering this many characters. */
 const charactersPerStep = 16;
 
-/** The answer to a read, in pieces. */
+/** Renders the response to a read incrementally, in chunks. */
 export class ListingText {
   readonly #listing: Listing;
   readonly #now: number;
-  /** Of the directories that are open: whether they have told of a node. */
+  /** For each open directory, whether a child has been rendered yet. */
   readonly #open: boolean[] = [];
   #text = '{"action":"get","node":';
   #isOver = false;
 
-  /** `now` is epoch milliseconds. */
+  /** `now` is in epoch milliseconds. */
   constructor(listing: Listing, now: number) {
     this.#listing = listing;
     this.#now = now;
@@ -35,7 +35,10 @@ export class ListingText {
     return this.#isOver;
   }
 
-  /** The next piece, after about `length` characters of work. Only a node that has more makes it longer. */
+  /**
+   * Returns the next chunk, after about `length` characters' worth of work. A chunk is longer only
+   * if a single node is.
+   */
   next(length: number): string {
     for (let left = length; left > this.#text.length;) {
       const part = this.#listing.next();
@@ -73,13 +76,13 @@ export class ListingText {
       this.#open[last] = true;
     }
     if (at === 'leaf') return before + renderLeaf(node, this.#now);
-    // A directory has one field at least before "nodes".
+    // A directory always has at least one field before "nodes".
     this.#open.push(false);
     return `${before}{${headOf(node, this.#now)}`;
   }
 }
 
-/** A store path as clients know it. */
+/** Converts a store path to the key that clients see. */
 export function trimKey(path: string): string {
   if (path === keysPrefix) return '/';
   return path.startsWith(`${keysPrefix}/`) ? path.slice(keysPrefix.length) : path;
@@ -91,7 +94,7 @@ function renderLeaf(node: NodeView, now: number): string {
   return `{${head}${head === '' || tail === '' ? '' : ','}${tail}}`;
 }
 
-/** The fields before "nodes"; a directory has at least one. */
+/** Renders the fields that precede "nodes". A directory has at least one. */
 function headOf(node: NodeView, now: number): string {
   const fields: string[] = [];
   // The root has no key, no indexes, and never a value.
@@ -115,7 +118,7 @@ function tailOf({ key, modifiedIndex, createdIndex }: NodeView): string {
   return fields.join(',');
 }
 
-/** RFC 3339 in UTC; the fraction without trailing zeros. */
+/** Formats a time as RFC 3339 in UTC, without trailing zeros in the fraction. */
 export function renderTime(epochMs: number): string {
   return new Date(epochMs).toISOString().replace(/\.?0+Z$/, 'Z');
 }

@@ -1,4 +1,4 @@
-// Answers: one table of error codes, one function per kind of answer.
+// Builds and sends v2 HTTP responses, and maps error codes to messages and statuses.
 import type { ServerResponse } from 'node:http';
 import type { StoreError } from '@corral/store';
 import { storeErrorMessages } from '@corral/store';
@@ -6,23 +6,26 @@ import type { Backend, RequestFailure } from '../../member/backend.js';
 import { goString } from './json.js';
 import { trimKey } from './render.js';
 
-/** An error of the v2 API. `index` 0 is what etcd sends for errors before the store is asked. */
+/** A v2 API error. As in etcd, `index` is 0 if the request never reached the store. */
 export type ApiError = {
   readonly code: number;
   readonly cause: string;
   readonly index: number;
-  /** Where it is not that of the code. */
+  /** Overrides the default HTTP status for `code`. */
   readonly status?: number;
 };
 
-/** A whole answer. `headers` are a flat list; its length and what is Node's own are not in it. */
+/**
+ * A complete response. `headers` is a flat list of names and values, without Content-Length and the
+ * headers that Node adds.
+ */
 export type Answer = {
   readonly status: number;
   readonly headers: string[];
   readonly body: string;
 };
 
-/** Messages of the codes that the server itself sends; the store's are the store's. */
+/** Messages for the error codes that the server produces. The store defines the others. */
 const ownMessages: Readonly<Record<number, string>> = {
   110: 'The request requires user authentication',
   201: 'PrevValue is Required in POST form',
@@ -62,19 +65,18 @@ const failureCauses: Readonly<Record<RequestFailure, string>> = {
   E_V3_MEMBERS: 'etcdserver: not all members serve the v3 API',
 };
 
-/** A longer body goes out in chunks, without its length in the head. */
+/** A longer body is sent with chunked encoding instead of a Content-Length. */
 export const countedBytesMax = 2048;
 
-/** The media type of texts. */
 export const plainType = 'text/plain; charset=utf-8';
 
 export function failureError(failure: RequestFailure): ApiError {
   const error = { code: 300, cause: failureCauses[failure], index: 0 };
-  // As when a server drains: 503 and this cause tell a client that nothing was taken.
+  // As during draining, 503 with this cause tells the client that the request was not executed.
   return failure === 'E_RAFT_REMOVED' ? { ...error, status: 503 } : error;
 }
 
-/** What a failure is called in a message. */
+/** Returns etcd's error message for a failure. */
 export function failureText(failure: RequestFailure): string {
   return failureCauses[failure];
 }
@@ -83,7 +85,7 @@ export function fromStoreError(error: StoreError): ApiError {
   return { code: error.code, cause: trimCause(error.cause), index: error.index };
 }
 
-/** The headers that every answer about keys carries, as a flat list. */
+/** The headers of every key response, as a flat list. */
 export function stateHeaders(backend: Backend, storeIndex: number): string[] {
   const { appliedIndex, term } = backend.raft;
   return [
@@ -134,7 +136,7 @@ export function send(response: ServerResponse, answer: Answer, headOnly = false)
   sendText(response, answer.status, answer.headers, answer.body, headOnly);
 }
 
-/** Bodies above 2 KiB go out chunked, as Go's do. */
+/** Like Go, uses chunked encoding for bodies over 2 KiB. */
 export function sendText(
   response: ServerResponse,
   status: number,
@@ -148,7 +150,7 @@ export function sendText(
   response.end(headOnly ? undefined : body);
 }
 
-/** An error as text; Go's http.Error forbids to guess another type. */
+/** Sends a plain text error. Like Go's http.Error, it disables content sniffing. */
 export function sendPlain(response: ServerResponse, status: number, text: string): void {
   sendText(response, status, plainHeaders(), text);
 }
@@ -157,12 +159,11 @@ function plainHeaders(): string[] {
   return ['Content-Type', plainType, 'X-Content-Type-Options', 'nosniff'];
 }
 
-/** The answer when the server itself has failed. */
 export function failedAnswer(): Answer {
   return { status: 500, headers: plainHeaders(), body: 'Internal Server Error\n' };
 }
 
-/** 405; `extraHeaders` are further headers as a flat list. */
+/** `extraHeaders` is a flat list of names and values. */
 export function sendMethodNotAllowed(
   response: ServerResponse,
   allowed: string | undefined,
@@ -173,7 +174,7 @@ export function sendMethodNotAllowed(
   sendText(response, 405, headers, 'Method Not Allowed\n');
 }
 
-/** `{"message":"…"}` without a newline. Only the members API names the cluster. */
+/** Sends `{"message":"…"}` without a newline, and the cluster ID header if `clusterId` is given. */
 export function sendMessage(
   response: ServerResponse,
   clusterId: string | undefined,
@@ -189,7 +190,7 @@ function storeMessage(code: number): string {
   return (storeErrorMessages as Readonly<Record<number, string>>)[code] ?? 'Unknown error';
 }
 
-/** A cause is a path or an explanation; only paths lose the prefix. */
+/** A cause is either a path or an explanation. Only paths have a prefix to remove. */
 function trimCause(cause: string): string {
   return cause.startsWith('/') ? trimKey(cause) : cause;
 }

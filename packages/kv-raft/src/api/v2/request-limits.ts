@@ -1,5 +1,5 @@
-// Limits that an operator may set below etcd's own (-limit-*); 0 is none, which is the default. Which
-// request is over which one, and how it is told.
+// Enforces the optional request limits (-limit-*), which an operator can set below etcd's. The
+// default, 0, means no limit.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Backend } from '../../member/backend.js';
 import { sendApiError, sendMessage } from './reply.js';
@@ -10,7 +10,7 @@ export function isOver(value: number, limit: number): boolean {
   return limit > 0 && value > limit;
 }
 
-/** What is refused before it is known what the request wants; false when nothing is. */
+/** Sends an error response and returns true if the URL is too long or there are too many headers. */
 export function refuseHead(
   limits: RequestLimits,
   backend: Backend,
@@ -25,14 +25,14 @@ export function refuseHead(
     error = tooLarge(431, `there are more than ${limits.headers} headers`);
   }
   if (error === undefined) return false;
-  // Its body is not waited for.
+  // Close the connection rather than wait for the body.
   response.shouldKeepAlive = false;
   if (url.startsWith('/v2/keys')) sendApiError(response, backend, error, method === 'HEAD');
   else sendMessage(response, undefined, error.status ?? 400, error.cause);
   return true;
 }
 
-/** Undefined when the key and its value are small enough. `key` begins with a slash, or is ''. */
+/** Returns undefined if the key and value are within the limits. `key` starts with a slash or is empty. */
 export function refuseKey(limits: RequestLimits, key: string, value: string): ApiError | undefined {
   const { keyBytes, keyDepth, valueBytes } = limits;
   if (keyBytes > 0 && Buffer.byteLength(key) > keyBytes) {
@@ -47,7 +47,7 @@ export function refuseKey(limits: RequestLimits, key: string, value: string): Ap
   return undefined;
 }
 
-/** "Invalid field" is what etcd calls parameters that it does not take. */
+/** Uses code 209, "Invalid field", which is etcd's error for an unacceptable parameter. */
 export function tooLarge(status: 413 | 414 | 431, cause: string): ApiError {
   return { code: 209, cause, index: 0, status };
 }

@@ -1,4 +1,4 @@
-// Who sends a request, beside what its Authorization header says.
+// Identifies the sender of a request by network address and client certificate.
 import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import { networkOf } from '@corral/kit';
@@ -6,7 +6,7 @@ import type { Sender } from '../../auth/gate.js';
 
 export function senderOf({ socket }: Pick<IncomingMessage, 'socket'>): Sender {
   const address = networkOf(socket.remoteAddress);
-  // Authorized is who was asked for a certificate and showed a good one (-client-cert-auth).
+  // A socket is authorized if a client certificate was requested (-client-cert-auth) and is valid.
   if (!isAuthorized(socket)) return { address };
   const names = socket.getPeerCertificate().subject.CN as string | readonly string[] | undefined;
   return { address, commonName: typeof names === 'string' ? names : names?.[0] };

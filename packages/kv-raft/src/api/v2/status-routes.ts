@@ -1,4 +1,4 @@
-// What the server says of itself: machines, stats, version, health, variables, metrics, log level.
+// Status routes: machines, stats, version, health, debug variables, metrics and log level.
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { goDuration } from '@corral/kit';
@@ -26,7 +26,7 @@ export type StatusOptions = {
 const healthLimitMs = 1_000;
 const json = ['Content-Type', 'application/json'];
 
-/** True when `path` was one of ours. */
+/** Returns false if `path` is not a status route. */
 export async function handleStatus(
   options: StatusOptions,
   request: IncomingMessage,
@@ -90,7 +90,7 @@ export function answerVersion(backend: Backend, response: ServerResponse): void 
   const { server, cluster } = backend.versions;
   const versions = { etcdserver: server, etcdcluster: cluster ?? 'not_decided' };
   const storage = cluster === undefined ? 'unknown' : storageVersion;
-  // An etcd 2 tells none.
+  // etcd 2 reports no storage version.
   const body = goJson(server.startsWith('2.') ? versions : { ...versions, storage });
   sendText(response, 200, [...json], body);
 }
@@ -161,14 +161,14 @@ async function answerHealth(options: StatusOptions, response: ServerResponse): P
     .sleep(healthLimitMs, { signal: limit.signal })
     .then(() => false)
     .catch(() => false);
-  // Until then an etcd answers nobody.
+  // etcd serves no requests until the member is published, so the member is not healthy before then.
   const barrier = backend.readBarrier().then((outcome) => outcome.ok && backend.isPublished);
   const healthy = await Promise.race([barrier, late]);
   limit.abort();
   sendHealth(options, response, { isHealthy: healthy, body: `{"health":"${healthy}"}` });
 }
 
-/** Lists of checks say of themselves that they are text. */
+/** Sends the result of /livez or /readyz as plain text, with content sniffing disabled. */
 function sendChecks(response: ServerResponse, { isHealthy, body }: HealthAnswer): void {
   sendPlain(response, isHealthy ? 200 : 503, isHealthy ? body : `${body}\n`);
 }
@@ -193,7 +193,7 @@ async function variables({ backend, commandLine }: StatusOptions): Promise<strin
   return `{\n${lines.join(',\n')}\n}\n`;
 }
 
-/** 0 where the system does not tell (proc(5)). */
+/** Reads the limit from proc(5). Returns 0 if it is not available. */
 async function fileDescriptorLimit(): Promise<number> {
   const limits = await readFile('/proc/self/limits', 'utf8').catch(() => '');
   return Number(/^Max open files\s+(\d+)/m.exec(limits)?.[1] ?? 0);
@@ -222,7 +222,10 @@ async function answerLogLevel(
   response.end();
 }
 
-/** {"Level":"…"}; '' where it is left out, undefined for what Go's decoder does not take. */
+/**
+ * Parses `{"Level":"…"}`. Returns '' if the field is missing, and undefined if Go's decoder would
+ * reject the text.
+ */
 function readLevel(text: string): string | undefined {
   let parsed: unknown;
   try {

@@ -1,36 +1,41 @@
-// The v3 API as the rest of a member sees it: connections of its own, and routes among those of HTTP/1.1.
+// The interface between the v3 API and the rest of a member: a handler for HTTP/2 connections, and
+// some HTTP/1.1 routes.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { TakeHttp2 } from '@corral/kit';
 import type { RootGate } from '../../auth/gate.js';
 
 export interface V3Service {
   readonly routes: V3Routes;
+  /** Takes over an HTTP/2 connection. */
   readonly take: TakeHttp2;
-  /** Clients come from now on. */
+  /** Called when the member starts serving clients. */
   start?(): void;
-  /** Sends clients elsewhere; calls that are open go on. */
+  /** Tells clients to reconnect to another member. Open calls continue. */
   retire(): void;
-  /** From now on it takes no new calls, and ends those that wait for news. */
+  /** Rejects new calls, and ends those that wait for events. */
   drain(): void;
-  /** Calls that have yet to end, and connections of gRPC. */
+  /** The number of unfinished calls plus open gRPC connections. */
   readonly pending: number;
 }
 
 export type HealthAnswer = { readonly isHealthy: boolean; readonly body: string };
 
 export type V3Routes = {
-  /** Answers below /v3/ and /v3beta/; default 404. */
+  /** Handles /v3/ and /v3beta/. If undefined, those paths return 404. */
   readonly gateway:
     | ((request: IncomingMessage, response: ServerResponse, path: string) => Promise<void>)
     | undefined;
-  /** Refuses a request of the gateway in its own words, before anything of it is taken; false for other paths. */
+  /**
+   * Rejects a gateway request during shutdown, in the gateway's error format and without executing
+   * it. Returns false for other paths.
+   */
   readonly turnAway: (response: ServerResponse, path: string) => boolean;
-  /** Undefined for a path that is no health check. */
+  /** Returns undefined if the path is not a health check. */
   readonly health: (path: string, query: string) => Promise<HealthAnswer> | undefined;
-  /** The root of the v3 API, for routes outside of it. */
+  /** Checks for the v3 root user, on routes outside the v3 API. */
   readonly root: RootGate;
-  /** Active ones; ids are hex. */
+  /** The active alarms. Member IDs are in hex. */
   readonly alarms: () => readonly { readonly memberId: string; readonly alarm: string }[];
-  /** Lines of /metrics. */
+  /** Additional lines for /metrics. */
   readonly metrics: () => readonly string[];
 };

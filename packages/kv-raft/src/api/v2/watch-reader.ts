@@ -1,33 +1,34 @@
-// Who reads an answer in pieces: the events of a watch, or a long listing. One reader has its connection from
-// Node's server, the other from the fast path; both get the same bytes.
+// The client side of a streamed response: the events of a watch, or a large listing.
+// `ResponseReader` writes through Node's server and `SocketReader` through the fast path. Both send
+// the same bytes.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import { onGone } from './client-gone.js';
 
 export interface WatchReader {
-  /** For its events and its state; what is written goes through the reader. */
+  /** Only for observing events and state. Data must be written with `write` and `end`. */
   readonly stream: Writable;
+  /** Sends the response head with status 200. */
   begin(headers: string[]): void;
   write(piece: Buffer): void;
-  /** With the last piece, if there is one. */
+  /** Ends the response, optionally with a final chunk. */
   end(piece?: Buffer): void;
-  /** Ends the connection of one that lags. */
+  /** Destroys the connection of a lagging client. */
   destroy(): void;
-  /** What has been written and not read. */
+  /** Bytes that have been written but not yet flushed to the client. */
   readonly backlogBytes: number;
-  /** Calls `callback`, maybe more than once, when nobody reads any more or will ever say more. */
+  /** Calls `callback`, possibly more than once, when the client disconnects or half-closes the connection. */
   onGone(tell: () => void): void;
 }
 
 const watched = new WeakSet<ServerResponse>();
 
-/** Also of one that has ended. */
+/** Remains true after the watch has ended. */
 export function isWatch(response: ServerResponse): boolean {
   return watched.has(response);
 }
 
-/** Says it of one that begins. */
 export function beginsWatch(response: ServerResponse): void {
   watched.add(response);
 }
@@ -75,7 +76,10 @@ const chunkEnd = Buffer.from('\r\n');
 const lastChunk = Buffer.from('0\r\n\r\n');
 const lastPieces = new WeakMap<Buffer, Buffer>();
 
-/** Writes to the connection itself: 0.6 of the CPU time of a ServerResponse (`npm run bench -- watch`). */
+/**
+ * Writes directly to the socket, which takes 60% of the CPU time of a `ServerResponse`
+ * (`npm run bench -- watch`).
+ */
 export class SocketReader implements WatchReader {
   readonly #socket: Socket;
   readonly #events: SocketReaderEvents;
@@ -116,7 +120,7 @@ export class SocketReader implements WatchReader {
     this.#gone = tell;
   }
 
-  /** The client has gone, or will say no more. */
+  /** Reports that the client has disconnected or half-closed the connection. */
   isOver(): void {
     this.#gone?.();
   }
@@ -124,7 +128,7 @@ export class SocketReader implements WatchReader {
 
 export type SocketReaderEvents = {
   readonly headOf: (headers: readonly string[]) => string;
-  /** The last piece is written. */
+  /** Called after the final chunk has been written. */
   readonly onEnd: () => void;
 };
 
@@ -132,7 +136,7 @@ function chunkOf(piece: Buffer): Buffer {
   return Buffer.concat([Buffer.from(`${piece.length.toString(16)}\r\n`), piece, chunkEnd]);
 }
 
-/** Thousands wait for one event: what each of them gets is put together once. */
+/** Caches the framed bytes, because thousands of watchers may wait for the same event. */
 function lastPieceOf(piece: Buffer): Buffer {
   let bytes = lastPieces.get(piece);
   if (bytes === undefined) {

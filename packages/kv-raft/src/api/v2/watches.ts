@@ -1,7 +1,7 @@
-// Watches over HTTP: the head goes out at once, events follow. An event is rendered once for all
-// who wait, and handed out in slices, so that heartbeats pass between thousands of watchers, and
-// through a long past. What gathers for a watch until its turn goes out in one piece, up to a
-// length: the more there is, the less each costs.
+// Serves v2 watches over HTTP. The response head is sent at once, and events follow. Each event is
+// rendered once for all watchers. Delivery runs in slices, so that thousands of watchers or a long
+// history do not delay Raft heartbeats. Events that queue up for one watch are sent in a single
+// write, up to a size limit, which lowers the cost per event.
 import type { Clock } from '@corral/kit';
 import type { Event, Watcher } from '@corral/store';
 import type { Backend } from '../../member/backend.js';
@@ -16,33 +16,39 @@ type Open = {
   readonly stream: boolean;
   watcher: Watcher | undefined;
   ended: boolean;
-  /** What it has not been told yet. Undefined: the rest is lost; it ends, and its client returns. */
+  /**
+   * Events that have not been sent yet. An undefined entry means that later events were lost: the
+   * watch ends there, and the client must reconnect.
+   */
   pending: (Event | undefined)[];
-  /** How many of them were there when it began: the history has them, too. */
+  /**
+   * How many of the pending events were replayed from the history. They take no extra memory,
+   * because the history holds them too.
+   */
   past: number;
-  /** What the others take. */
+  /** Estimated size of the pending events that did not come from the history. */
   newsBytes: number;
-  /** There is more than its reader takes at once. */
+  /** True while the watch waits for its stream to drain. */
   waits: boolean;
 };
 
-/** Watchers served before the loop gets a chance to do other things ... */
+/** The number of watches that are served before yielding to the event loop. */
 const sliceSize = 256;
-/** ... and bytes that they are told, about. */
+/** The approximate number of bytes that are written before yielding to the event loop. */
 const sliceBytes = 512 * 1024;
-/** What one of them is told at once, about. */
+/** The approximate maximum size of one write to a watch. */
 const pieceBytes = 128 * 1024;
-/** A stream whose reader lags by more than this is ended: it can come back by index. */
+/** A streaming watch whose client lags by more than this is closed. The client can resume from its last index. */
 const backlogBytesMax = 4 * 1024 * 1024;
 
 export type WatchesOptions = {
   readonly backend: Backend;
   readonly clock: Clock;
-  /** Watches at once; 0 = no limit. */
+  /** Maximum number of concurrent watches; 0 means no limit. */
   readonly openMax: number;
-  /** Runs a slice behind the input that is there; default setImmediate. */
+  /** Runs a slice after pending I/O has been processed. Default: `setImmediate`. */
   readonly defer?: ((run: () => void) => void) | undefined;
-  /** Told of each watch. */
+  /** Called for each new watch. */
   readonly onOpen: () => void;
 };
 
@@ -51,7 +57,7 @@ export class Watches {
   readonly #open = new Set<Open>();
   readonly #defer: (run: () => void) => void;
   readonly #rendered = new WeakMap<Event, Buffer>();
-  /** Watches with something pending, in the order of their turns. */
+  /** Watches with pending events, in round-robin order. */
   readonly #due = new Set<Open>();
   #draining = false;
 
@@ -60,7 +66,7 @@ export class Watches {
     this.#defer = options.defer ?? setImmediate;
   }
 
-  /** Gives the answer where there is nothing to wait for; else `reader` gets it piece by piece. */
+  /** Starts a watch that streams to `reader`. Returns an error response if the watch cannot be started. */
   open(reader: WatchReader, path: string, params: KeyParams): Answer | undefined {
     const { recursive, stream, waitIndex: sinceIndex } = params;
     const { backend, openMax, onOpen } = this.#options;
@@ -99,8 +105,8 @@ export class Watches {
   }
 
   /**
-   * Ends every watch; clients come back by index. An empty answer says that there was nothing up to
-   * the index in its head, so whatever has been found by now goes out first.
+   * Ends all watches; clients resume by index. Pending events are sent first, because an empty
+   * response means that nothing happened up to the index in its head.
    */
   close(): void {
     this.#due.clear();
@@ -142,7 +148,7 @@ export class Watches {
     else this.#draining = false;
   }
 
-  /** There is more for a reader than goes out at once. */
+  /** Schedules the next write for a watch that still has pending events, waiting for 'drain' if necessary. */
   #goOn(open: Open): void {
     const { stream } = open.reader;
     if (open.ended) return;
@@ -157,7 +163,7 @@ export class Watches {
     });
   }
 
-  /** Gives the bytes that went out. */
+  /** Returns the number of bytes written. */
   #write(to: Open): number {
     const { pending, reader, stream } = to;
     if (to.ended) return 0;
@@ -210,7 +216,7 @@ export class Watches {
   }
 }
 
-/** What an event takes while it waits, about. */
+/** Estimates the memory that a queued event occupies. */
 function bytesOf({ node, prevNode }: Event): number {
   return 200 + (node.value?.length ?? 0) + (prevNode?.value?.length ?? 0);
 }

@@ -1,5 +1,6 @@
-// Compacts the history by itself, on the leader alone and at etcd's times. Every member notes the revisions
-// that there were, so that a new leader goes on where the last one was. (etcd 3.5, v3compactor)
+// Compacts the history automatically, on the leader only and on etcd's schedule (etcd 3.5,
+// v3compactor). Every member samples the revisions, so that a new leader continues where the
+// previous one stopped.
 import { compactionRequest } from '@corral/etcd3';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
@@ -11,19 +12,19 @@ import type { AutoCompaction } from '../../config/limits.js';
 const hourMs = 3_600_000;
 const revisionLookMs = 300_000;
 
-/** Says at each look what is to be dropped. */
+/** Decides at each check whether to compact, and to which revision. */
 interface Schedule {
   readonly lookMs: number;
   look(newest: number, mayCompact: boolean): number | undefined;
-  /** All below the revision that `check` gave is gone. */
+  /** Called when the revision that `check` returned has been compacted. */
   done(): void;
 }
 
-/** The history that is compacted. */
+/** The revision history to compact. */
 export interface History {
-  /** The newest one. */
+  /** The current revision. */
   readonly revision: number;
-  /** This member is the one to compact it. */
+  /** Only the leader compacts. */
   readonly isLed: boolean;
   compact(revision: number): Promise<unknown>;
 }
@@ -75,7 +76,7 @@ export class AutoCompactor {
       this.#logger.info('compacted the history', { revision });
       this.#schedule.done();
     } catch (error) {
-      // Somebody else has done it.
+      // A "compacted" error means that the revision was already compacted by someone else.
       if (errorMessage(error) === refusal('compacted').message) this.#schedule.done();
       else this.#logger.warn('cannot compact the history', { revision, error });
     }
@@ -83,15 +84,15 @@ export class AutoCompactor {
   }
 }
 
-/** Looks ten times in a period, or in an hour when that is shorter, and compacts after a whole one. */
+/** Compacts once per period, or once per hour if that is shorter, and samples the revision ten times as often. */
 class PeriodicSchedule implements Schedule {
   readonly lookMs: number;
   readonly #clock: Clock;
   readonly #shortMs: number;
   readonly #keptMax: number;
-  /** The newest revisions at the last looks; the first one is as old as the period. */
+  /** The revision at each recent check. The first sample is one period old. */
   readonly #revisions: number[];
-  /** After the start the whole period has to go by. */
+  /** Time between compactions. The first one waits for a full period. */
   #waitMs: number;
   #doneAt: number;
 

@@ -1,11 +1,11 @@
-// Calls of the v3 API as gRPC's own metrics have them; those of the JSON gateway count like others.
+// The standard gRPC server metrics for v3 calls. Calls through the JSON gateway are counted too.
 import { rpcs } from '@corral/etcd3';
 import type { CallObserver, Metadata } from '@corral/grpc';
 import { grpcStatus } from '@corral/grpc';
 import { Counter, Durations, renderFamily } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 
-/** In gRPC's words. */
+/** gRPC's names for its status codes. */
 const codeNames: Readonly<Record<number, string>> = {
   [grpcStatus.ok]: 'OK',
   [grpcStatus.cancelled]: 'Canceled',
@@ -26,13 +26,13 @@ const codeNames: Readonly<Record<number, string>> = {
   [grpcStatus.unauthenticated]: 'Unauthenticated',
 };
 const typeNames = { none: 'unary', server: 'server_stream', both: 'bidi_stream' } as const;
-/** Those of Prometheus, in seconds. */
+/** Prometheus's default histogram buckets, in seconds. */
 const bounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
 type Requests = { unary: number; stream: number };
-/** The version of a client that names none. */
+/** The label for clients that send no API version. */
 const unknown = 'unknown';
-/** Clients can name any version: those behind the first ones count as unknown. */
+/** Bounds the label's cardinality, because clients can send any version. Further versions count as unknown. */
 const versionsMax = 100;
 
 const streamsOf: ReadonlyMap<string, keyof typeof typeNames> = new Map(
@@ -46,10 +46,10 @@ export class CallMetrics {
   readonly #messagesSent = new Counter('grpc_server_msg_sent_total');
   readonly #bytesReceived = new Counter('etcd_network_client_grpc_received_bytes_total').fromZero();
   readonly #bytesSent = new Counter('etcd_network_client_grpc_sent_bytes_total').fromZero();
-  /** By the version of the API that etcd's own clients name. */
+  /** Keyed by the client-api-version metadata, which etcd's own clients send. */
   readonly #requests = new Map<string, Requests>([[unknown, { unary: 0, stream: 0 }]]);
   readonly #durations = new Durations(bounds, 'grpc_server_handling_seconds');
-  /** Set where durations are wanted. */
+  /** Defined only if durations are recorded. */
   readonly #clock: Clock | undefined;
   readonly #observers = new Map<string, CallObserver>();
   readonly #labels = new Map<string, string>();
@@ -58,12 +58,12 @@ export class CallMetrics {
     this.#clock = clock;
   }
 
-  /** Calls that have not ended. */
+  /** The number of calls in progress. */
   get open(): number {
     return this.#started.sum - this.#handled.sum;
   }
 
-  /** Calls in JSON name no version. */
+  /** Starts observing a call. JSON calls pass no `metadata`, so their version is unknown. */
   readonly observe = (path: string, metadata?: Pick<Metadata, 'get'>): CallObserver => {
     const labels = this.#labelsOf(path);
     const requests = this.#requestsOf(metadata?.get('client-api-version') ?? unknown);
@@ -75,7 +75,7 @@ export class CallMetrics {
       const begun = clock.now();
       return this.#observer(labels, () => this.#durations.add(clock.now() - begun, labels));
     }
-    // Without durations all calls of a method are alike.
+    // Without durations, all calls of a method can share one observer.
     let observer = this.#observers.get(path);
     if (observer === undefined) {
       observer = this.#observer(labels);
@@ -124,7 +124,7 @@ export class CallMetrics {
   #requestsOf(version: string): Requests {
     let requests = this.#requests.get(version);
     if (requests !== undefined) return requests;
-    // The first one is there from the start.
+    // The recursion ends, because the entry for `unknownVersion` always exists.
     if (this.#requests.size >= versionsMax) return this.#requestsOf(unknown);
     requests = { unary: 0, stream: 0 };
     this.#requests.set(version, requests);
@@ -153,7 +153,6 @@ export class CallMetrics {
   }
 }
 
-/** As values of labels are written. */
 function escaped(text: string): string {
   return text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n');
 }

@@ -1,5 +1,6 @@
-// All calls of the v3 API, by their names in etcd3's table: "go to definition" leads from each to what it does.
-// gRPC and the JSON gateway serve this table, and let `Admission` make each call.
+// The table of all v3 calls, keyed by their names in `rpcs` of @corral/etcd3. "Go to definition"
+// leads from each entry to its implementation. gRPC and the JSON gateway both serve this table, and
+// run each call through `Admission`.
 import type { Prng } from '@corral/kit';
 import type { Passwords } from '../../auth/passwords.js';
 import { authCalls } from './calls/auth-calls.js';

@@ -1,5 +1,6 @@
-// The calls as JSON over HTTP/1.1, below /v3/ and /v3beta/: a message as the body, and one as the answer; a
-// stream has one message after the other in both. Over a WebSocket each message is one.
+// The JSON gateway, which serves v3 calls over HTTP/1.1 under /v3/ and /v3beta/. The request and
+// response bodies each hold one message, or a sequence of messages for a stream. Over a WebSocket,
+// each WebSocket message holds one.
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import {
   JsonError,
@@ -27,7 +28,7 @@ type AnyUnary = UnaryCall<object, object>;
 type AnyStream = StreamCall<object, object>;
 type OnError = (error: unknown, path: string) => void;
 
-/** JSON with its base64 is longer than the message. */
+/** Allows for JSON with base64 being larger than the protobuf message. */
 const textFactor = 2;
 
 export type Gateway = (
@@ -36,7 +37,10 @@ export type Gateway = (
   path: string,
 ) => Promise<void>;
 
-/** Resolves when the call is answered, or streams. A message may have `bytesMax` bytes. */
+/**
+ * The returned handler resolves once the response is sent or the stream has started. `bytesMax`
+ * limits the size of a request message.
+ */
 export function makeGateway(
   { calls, admission }: { readonly calls: Calls; readonly admission: Admission },
   bodies: JsonBodies,
@@ -88,7 +92,7 @@ export function makeGateway(
       const caller = callerOf(request);
       const answering = admission.call(name, unary, message, bytes, caller);
       onGone(request, response, () => {
-        // Only calls that wait for others can be given up.
+        // Only calls that block on other clients can be canceled.
         if (response.writableFinished || caller.onCancel === undefined) return;
         caller.onCancel();
         response.destroy();
@@ -109,7 +113,7 @@ export function makeGateway(
   };
 }
 
-/** For a member that stops: clients may ask another one, since nothing was taken. */
+/** Rejects a call during shutdown. It was not executed, so the client can retry on another member. */
 export function turnAway(response: ServerResponse, path: string): boolean {
   if (!rpcOfGatewayPath.has(path)) return false;
   const message = `${failures.notCapable.message}: this member is shutting down`;
@@ -117,7 +121,7 @@ export function turnAway(response: ServerResponse, path: string): boolean {
   return true;
 }
 
-/** Headers of HTTP stand for the metadata of gRPC. */
+/** Maps HTTP headers to gRPC metadata. */
 function callerOf({ headers, socket }: IncomingMessage): Caller {
   const get = (name: string): string | undefined => {
     const value = headers[`grpc-metadata-${name}`];
@@ -140,13 +144,16 @@ async function bodyOf(request: IncomingMessage, bytesMax: number): Promise<Buffe
   return Buffer.concat(chunks);
 }
 
-/** The size of a message that is not read to its end is unknown, so that of its JSON is stated. */
+/** For a message that was not read completely, `size` is that of its JSON, because the protobuf size is unknown. */
 function tooLarge(size: number, bytesMax: number): GrpcError {
   const message = `grpc: received message larger than max (${size} vs. ${bytesMax})`;
   return new GrpcError(grpcStatus.resourceExhausted, message);
 }
 
-/** The end of the body ends nothing by itself, nor does something in it that is no message: it is the end, too. */
+/**
+ * Serves a streaming call. The end of the request body only half-closes the stream, and so does
+ * invalid JSON in the body.
+ */
 function serveStream(
   request: IncomingMessage,
   response: ServerResponse,
@@ -159,7 +166,7 @@ function serveStream(
   }: {
     readonly rpc: AnyRpc;
     readonly open: AnyStream;
-    /** The request of a call that takes no more than one; then the body was read. */
+    /** The request of a server-streaming call. If it is set, the body has already been read. */
     readonly only: object | undefined;
     readonly bodies: JsonBodies;
     readonly bytesMax: number;
@@ -169,7 +176,6 @@ function serveStream(
   const answers = new JsonStream(response, rpc.response, bodies, failureOf, () => stream.goOn?.());
   const stream = open(answers, callerOf(request));
   const messages = readJsonMessages(rpc.request);
-  /** The bytes of a message that has yet to end. */
   let heldBytes = 0;
   let isOver = false;
   const attempt = (run: () => void): void => {

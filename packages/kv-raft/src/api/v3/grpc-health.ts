@@ -1,4 +1,5 @@
-// grpc.health.v1.Health. As etcd's it knows the server as a whole, whose name is empty.
+// The grpc.health.v1.Health service. As in etcd, the only known service is the whole server, whose
+// name is empty.
 import { MessageType, inner, list, text, uint } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Method } from '@corral/grpc';
@@ -6,7 +7,7 @@ import type { Watches } from './calls/watches.js';
 
 const checkRequest = new MessageType('HealthCheckRequest', { service: text(1) });
 const checkResponse = new MessageType('HealthCheckResponse', { status: uint(1) });
-/** An entry of a map. */
+/** An entry of the protobuf map `statuses`. */
 const namedStatus = new MessageType('StatusesEntry', {
   service: text(1),
   health: inner(2, () => checkResponse),
@@ -20,7 +21,10 @@ function isKnown(request: Buffer): boolean {
   return checkRequest.decode(request).service === '';
 }
 
-/** `join` takes those who wait for news, and gives what ends that. */
+/**
+ * `join` registers a stream that waits for events, so that it is ended on shutdown, and returns a
+ * function that unregisters it.
+ */
 export function healthMethods(join: Watches['join']): Map<string, Method> {
   return new Map<string, Method>([
     [

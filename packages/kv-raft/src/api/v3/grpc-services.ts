@@ -1,4 +1,4 @@
-// The calls as methods of gRPC.
+// Exposes the v3 calls as gRPC methods.
 import { WireError, rpcs } from '@corral/etcd3';
 import type { Rpc, RpcName } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
@@ -10,7 +10,7 @@ import type { Encoded, MessageEncoder } from './message-encoder.js';
 import { Outbox } from './outbox.js';
 
 type AnyRpc = Rpc<object, object>;
-// From here on a call has any messages: those that etcd3's table has under its name.
+// Message types are erased here. At run time, a call uses the ones that `rpcs` lists under its name.
 type AnyUnary = UnaryCall<object, object>;
 type AnyStream = StreamCall<object, object>;
 type Named<Call> = [RpcName, Call][];
@@ -22,7 +22,7 @@ export type ServiceParts = {
   readonly onError: (error: unknown, path: string) => void;
 };
 
-/** `extraServices` are those that come without a message of etcd. */
+/** `extraServices` are methods that are not part of etcd's API. */
 export function grpcServices(parts: ServiceParts, own: Services): Services {
   const services = new Map<string, Method>(own);
   for (const [name, call] of Object.entries(parts.calls.unary) as Named<AnyUnary>) {
@@ -101,7 +101,7 @@ function streamMethod(
   };
 }
 
-/** `errorPrefix` are those of etcd in front of the reason, which differ between calls and streams. */
+/** `errorPrefix` is the start of etcd's error message, which differs between unary calls and streams. */
 function decoded(request: AnyRpc['request'], bytes: Buffer, words: string): object {
   try {
     return request.decode(bytes);

@@ -1,5 +1,5 @@
-// Health as etcd 3.5 tells it: /health in JSON, and /livez and /readyz as lists of checks. (etcd 3.5,
-// etcdhttp/health.go)
+// The health endpoints of etcd 3.5 (etcdhttp/health.go): /health in JSON, and /livez and /readyz as
+// lists of checks.
 import { Counter, errorMessage, renderFamily } from '@corral/kit';
 import type { HealthAnswer } from '../v2/v3-service.js';
 import { alarmKind, alarmName } from './machine/alarms.js';
@@ -9,15 +9,15 @@ type Check = () => Promise<void> | void;
 
 export class Health {
   readonly #member: V3Member;
-  /** By path and name. */
+  /** Checks by path, then by name. */
   readonly #lists: ReadonlyMap<string, ReadonlyMap<string, Check>>;
   readonly #runs = new Counter('etcd_server_healthchecks_total');
-  /** By the labels of a check: 1 where it was passed the last time. */
+  /** The latest result of each check by its labels: 1 if it passed, otherwise 0. */
   readonly #last = new Map<string, number>();
 
   constructor(member: V3Member) {
     this.#member = member;
-    // A member that answers can read what it has.
+    // A member that responds at all can read its local state.
     const localRead = ['serializable_read', () => undefined] as const;
     const noCorruption = (): void => {
       if (member.machine.alarms.has(alarmKind.corrupt)) throw new Error('alarm activated: CORRUPT');
@@ -39,7 +39,7 @@ export class Health {
     ]);
   }
 
-  /** Undefined: the path is no health check. */
+  /** Returns undefined if the path is not a health check. */
   answer(path: string, query: string): Promise<HealthAnswer> | undefined {
     const asked = new URLSearchParams(query);
     const excluded = asked.getAll('exclude');
@@ -66,7 +66,7 @@ export class Health {
     return { isHealthy, body: JSON.stringify({ health: String(isHealthy), reason }) };
   }
 
-  /** '' without one. */
+  /** Returns '' if the member is healthy. */
   async #problem(excluded: readonly string[], isLocal: boolean): Promise<string> {
     const { machine, backend } = this.#member;
     for (const { alarm } of machine.alarms.all) {
@@ -74,7 +74,7 @@ export class Health {
       if (!excluded.includes(name)) return `ALARM ${name}`;
     }
     if (isLocal) return '';
-    // Until the cluster knows this member, an etcd answers nobody.
+    // etcd serves no requests until the member is published to the cluster.
     if (backend.raft.leaderId === undefined || !backend.isPublished) return 'RAFT NO LEADER';
     try {
       await this.#member.catchUp();

@@ -1,5 +1,5 @@
-// Bodies of JSON answers. A long one is written while it is sent, one piece a turn, and only when the client has
-// taken the last one.
+// Writes the JSON gateway's response bodies. A large body is serialized as it is sent, one chunk
+// per event-loop iteration, respecting backpressure.
 import type { ServerResponse } from 'node:http';
 import {
   httpStatusOf,
@@ -17,15 +17,14 @@ import type { Scheduler } from './machine/scheduler.js';
 
 const failureHeaders = { 'Content-Type': 'application/json' };
 const headers = { ...failureHeaders, 'Grpc-Metadata-Content-Type': 'application/grpc' };
-/** Go's server tells the length of bodies up to this one; others are chunked. */
+/** Go's server sends a Content-Length for bodies up to this size, and chunks larger ones. */
 const toldLengthMax = 2048;
 
-/** The head of a body that has yet to be written. */
 export function beginBody(response: ServerResponse): void {
   response.writeHead(200, headers);
 }
 
-/** For a call with one answer. */
+/** Sends the error response of a unary call. */
 export function sendFailure(response: ServerResponse, failure: Failure): void {
   const { status } = httpStatusOf(failure.code);
   const isUnknownUser = failure.code === grpcStatus.unauthenticated;
@@ -33,7 +32,7 @@ export function sendFailure(response: ServerResponse, failure: Failure): void {
   sendText(response, status, { ...failureHeaders, ...more }, writeJsonFailure(failure));
 }
 
-/** For a stream that has sent nothing yet. */
+/** Sends the error response of a stream that has sent nothing yet. */
 export function sendStreamFailure(response: ServerResponse, failure: Failure): void {
   response.writeHead(httpStatusOf(failure.code).status, failureHeaders);
   response.end(writeJsonStreamFailure(failure));
@@ -58,7 +57,10 @@ export class JsonBodies {
     this.#scheduler = scheduler;
   }
 
-  /** Answers with one message. Throws a GrpcError before anything is sent where gRPC could not send it either. */
+  /**
+   * Sends a unary response. If the message would be too large for gRPC, throws a `GrpcError` before
+   * sending anything.
+   */
   async answer(
     response: ServerResponse,
     type: MessageType<object>,
@@ -78,7 +80,7 @@ export class JsonBodies {
     response.end();
   }
 
-  /** Sends one message of a stream; false: the next one is to wait. */
+  /** Sends one message of a stream. Returns false if the caller must wait before sending the next. */
   put(
     response: ServerResponse,
     type: MessageType<object>,

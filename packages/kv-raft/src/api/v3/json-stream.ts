@@ -1,4 +1,4 @@
-// The answers of a stream as JSON, one message behind the other.
+// Sends the responses of a streaming call as a sequence of JSON messages.
 import type { ServerResponse } from 'node:http';
 import { writeJsonStreamFailure } from '@corral/etcd3';
 import type { Failure, MessageType } from '@corral/etcd3';
@@ -12,7 +12,7 @@ export class JsonStream implements Client<object> {
   readonly #failureOf: (error: unknown) => Failure;
   readonly #outbox: Outbox<object>;
 
-  /** `resume` hears when the client takes messages again. */
+  /** `resume` is called when the client can take messages again. */
   constructor(
     response: ServerResponse,
     type: MessageType<object>,
@@ -39,7 +39,7 @@ export class JsonStream implements Client<object> {
 
   end(): void {
     this.#end(() => {
-      // Without a message there is nothing whose type could be told.
+      // A stream without messages has no Content-Type.
       this.#response.flushHeaders();
       this.#response.end();
     });
@@ -53,12 +53,12 @@ export class JsonStream implements Client<object> {
     });
   }
 
-  /** The head leaves with the first message. */
+  /** The head is sent with the first message. */
   #begin(): void {
     if (!this.#response.headersSent) beginBody(this.#response);
   }
 
-  /** Answers that were on their way when a stream ended come to nothing. */
+  /** Runs `run` after the queued messages, unless the response has already ended by then. */
   #end(run: () => void): void {
     this.#outbox.end(() => {
       if (!this.#response.writableEnded) run();

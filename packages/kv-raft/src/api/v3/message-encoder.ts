@@ -1,4 +1,5 @@
-// The answers of calls as bytes. A long one is measured in turns with others, and made while it is sent.
+// Encodes v3 responses as protobuf. A large response is measured incrementally, interleaved with
+// other work, and encoded as it is sent.
 import { rpcs } from '@corral/etcd3';
 import type { LongMessage, MessageType, Sparse, WatchResponse } from '@corral/etcd3';
 import type { Scheduler } from './machine/scheduler.js';
@@ -19,7 +20,7 @@ export class MessageEncoder {
     this.#scheduler = scheduler;
   }
 
-  /** `client` is the one that waits for it. */
+  /** `client` is the caller that waits for the response. */
   encode<Message extends object>(
     type: MessageType<Message>,
     message: Sparse<Message>,
@@ -29,7 +30,10 @@ export class MessageEncoder {
     return parts === undefined ? type.encode(message) : this.#scheduler.run<Encoded>(parts, client);
   }
 
-  /** All watchers with equal wishes get the same events of a revision, which are encoded once unless they are long. */
+  /**
+   * Watchers with the same options share the events of a revision, which are encoded only once
+   * unless they are large.
+   */
   encodeNews(response: Sparse<WatchResponse>): Encoded | Promise<Encoded> {
     const { header, watchId = 0, events, fragment } = response;
     if (events === undefined || fragment === true) return this.encode(watchResponse, response);
@@ -42,7 +46,7 @@ export class MessageEncoder {
       known = { revision, term, bytes: watchResponse.encode({ header, events }) };
       shared.set(events, known);
     }
-    // The parts of a message may come in any order.
+    // Protobuf fields may appear in any order, so the watch ID can be appended.
     return watchId === 0 ? known.bytes : Buffer.concat([known.bytes, bytesOfId(watchId)]);
   }
 }

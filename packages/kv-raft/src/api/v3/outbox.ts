@@ -1,4 +1,5 @@
-// Keeps the messages of a stream in their order, though a long one takes several turns before the next may go.
+// Keeps the messages of a stream in order, even though a large one takes several event-loop
+// iterations to send.
 
 export class Outbox<Message> {
   readonly #put: (message: Message) => boolean | Promise<boolean>;
@@ -9,8 +10,9 @@ export class Outbox<Message> {
   #end: (() => void) | undefined;
 
   /**
-   * `write` sends a message and gives false when the next one is to wait; a promise settles when the message is
-   * out. `onReady` hears when messages may come again, unless `write` has said false.
+   * `write` sends a message and returns false on backpressure. If it returns a promise, that
+   * settles once the message is sent. `onReady` is called when the queue has emptied, unless the
+   * last `write` returned false.
    */
   constructor(
     put: (message: Message) => boolean | Promise<boolean>,
@@ -22,12 +24,12 @@ export class Outbox<Message> {
     this.#onError = onError;
   }
 
-  /** A long message is on its way, and others wait behind it. */
+  /** True while a large message is being sent. Other messages queue up meanwhile. */
   get isBusy(): boolean {
     return this.#isBusy;
   }
 
-  /** False: the message is taken, and the next one is to wait. */
+  /** Always accepts the message. Returns false if the caller should wait before sending the next. */
   send(message: Message): boolean {
     if (this.#isBusy) {
       this.#waiting.push(message);
@@ -39,7 +41,7 @@ export class Outbox<Message> {
     takesMore
       .then((more) => this.#goOn(more))
       .catch((error: unknown) => {
-        // Whoever hears of it ends the stream, which waits for nothing any more.
+        // `onError` ends the stream, and that must not wait for the queue.
         this.#isBusy = false;
         this.#waiting.length = 0;
         this.#onError(error);
@@ -47,7 +49,7 @@ export class Outbox<Message> {
     return false;
   }
 
-  /** Runs `end` behind all messages; the first one counts. */
+  /** Runs `end` after all queued messages. If it is called again meanwhile, the first callback wins. */
   end(end: () => void): void {
     if (this.#isBusy) this.#end ??= end;
     else end();

@@ -1,4 +1,5 @@
-// Checks a request outside of the v3 API against that API's users: by HTTP Basic, or by the client certificate.
+// Authorizes requests outside the v3 API against the v3 users, by HTTP Basic auth or client
+// certificate.
 import type { AuthStore } from '@corral/mvcc';
 import { parseBasic } from '../../auth/basic.js';
 import type { Decision, RootGate, Sender } from '../../auth/gate.js';
@@ -29,7 +30,7 @@ export class V3RootGate implements RootGate {
     const hash = hashNow();
     const verdict = await this.#passwords.verify(credentials, hash, sender.address);
     if (verdict === 'busy') return 'busy';
-    // The password may have changed while it was compared.
+    // The password may have changed during the comparison.
     return verdict === 'right' && hashNow() === hash ? this.#decide(credentials.name) : 'refused';
   }
 

@@ -1,5 +1,5 @@
-// The store of the v3 API under the names by which etcd's dashboards and alerts know it. Names of etcd 3.4 are
-// there beside those of 3.5.
+// Metrics of the v3 store, under the names that etcd's dashboards and alerts use. Both the 3.4 and
+// the 3.5 names are exported.
 import { renderFamily } from '@corral/kit';
 import { features } from '../../config/features.js';
 import type { V3Member } from './calls/v3-member.js';
@@ -12,7 +12,7 @@ export function renderStoreMetrics(member: V3Member, watches: WatchFigures): str
     etcd_mvcc_db_total_size_in_bytes: databaseBytes,
     etcd_mvcc_db_total_size_in_use_in_bytes: databaseBytesInUse,
     etcd_debugging_mvcc_db_total_size_in_bytes: databaseBytes,
-    // No limit is 0.
+    // 0 means no limit.
     etcd_server_quota_backend_bytes: Number.isFinite(limits.storeBytes) ? limits.storeBytes : 0,
     etcd_server_is_learner: backend.isLearner ? 1 : 0,
     etcd_debugging_mvcc_keys_total: store.keys,
@@ -48,7 +48,7 @@ export function renderStoreMetrics(member: V3Member, watches: WatchFigures): str
   ];
 }
 
-/** `enabled`: their names, as the command line has it. */
+/** `enabled` holds the feature names as given on the command line. */
 export function renderFeatures(enabled: ReadonlySet<string>): string[] {
   const samples = features.map(({ name, stage }) => {
     const labels = `name="${name}",stage="${stage.toUpperCase()}"`;

@@ -1,4 +1,4 @@
-// The v3 API of a member: its calls, by gRPC and as JSON.
+// Assembles a member's v3 API, which is served over gRPC and through the JSON gateway.
 import { serveGrpc } from '@corral/grpc';
 import type {
   GrpcConnection,
@@ -39,24 +39,27 @@ import type { V3MachineOptions } from './machine/v3-machine.js';
 import { V3Member } from './calls/v3-member.js';
 import { Watches } from './calls/watches.js';
 
-/** A message may be longer than what it puts into the log. */
+/** Headroom above the request size limit, because a message can be larger than the log entry it produces. */
 const roomBytes = 512 * 1024;
 
 export type V3ApiOptions = {
   readonly backend: Backend;
   readonly machine: V3Machine;
-  /** Undefined: tokens are simple. */
+  /** Undefined if simple tokens are used instead of JWTs. */
   readonly webTokens: WebTokens | undefined;
   readonly settings: V3Settings;
   readonly electionMs: number;
-  /** It may be at work for others, too, who close it. */
+  /** May be shared. Its owner is responsible for closing it. */
   readonly hasher: PasswordHasher;
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;
 };
 
-/** The machine and the API of one member, which is made between the two. */
+/**
+ * Creates the state machine and a factory for the API. The member needs the machine, and the API
+ * needs the member.
+ */
 export function prepareV3(
   options: Omit<V3ApiOptions, 'backend' | 'machine' | 'webTokens'> &
     Pick<V3MachineOptions, 'defer'>,
@@ -148,14 +151,16 @@ export class V3Api implements V3Service {
 
   readonly take: V3Service['take'] = (socket, firstBytes, toNode) => {
     if (this.#isRetired) {
-      // Clients connect again at once, and would keep this member from its end. Another one may take them.
+      // Refuse the connection, so that the client tries another member. Clients reconnect at once,
+      // and would otherwise delay the shutdown.
       socket.destroy();
       return;
     }
-    // Without TLS nobody speaks HTTP/2 but clients of gRPC. Node's server takes any stream.
+    // Only gRPC clients use HTTP/2 without TLS, so this handler is for TLS connections. Node's
+    // server accepts any duplex stream as a connection.
     const http: HttpHandler = (request) =>
       answerByNode(request, (connection) => void Reflect.apply(toNode, undefined, [connection]));
-    // Over TLS an etcd has Go's server of HTTP, which counts no pings.
+    // Over TLS, etcd uses Go's HTTP server, which does not limit the rate of pings.
     const more = 'encrypted' in socket ? { http, pingIntervalMinMs: 0 } : {};
     const connection = serveGrpc(socket, firstBytes, { ...this.#options, ...more });
     this.#connections.add(connection);
@@ -163,13 +168,13 @@ export class V3Api implements V3Service {
   };
 
   start(): void {
-    // Those that the log still knows from an earlier life may have ended long ago.
+    // Discard the tokens that were replayed from the log, which may have expired long ago.
     this.#machine.tokens.clear();
-    // Before, the revision was that of no time at which this member ran.
+    // The compactor starts only now, because a revision sampled during the log replay would be stale.
     if (!this.#isRetired) this.#compactor = this.#makeCompactor();
   }
 
-  /** Connections and calls that have yet to end. */
+  /** The number of open connections plus unfinished calls. */
   get pending(): number {
     return this.#connections.size + this.#metrics.open;
   }
@@ -188,19 +193,20 @@ export class V3Api implements V3Service {
     for (const connection of this.#connections) this.#end(connection);
   }
 
-  /** Clients of an etcd that stops just lose their connections. */
+  /** With etcd's failover, clients just lose their connections, as they do when etcd stops. */
   #end(connection: GrpcConnection): void {
     if (this.#failover === 'etcd') connection.close();
     else void connection.drain();
   }
 }
 
-/** These say how a message is sent in HTTP/1.1. */
+/** Headers that are specific to an HTTP/1.1 connection. */
 const ofTransport = new Set(['connection', 'keep-alive', 'transfer-encoding']);
 
 /**
- * Answers plain requests that came in HTTP/2, as curl sends them over TLS: Node's server of HTTP/1.1 gets each by
- * a connection in memory, so that both protocols have the same routes. `connect` gives a connection to the server.
+ * Handles a non-gRPC request that arrived over HTTP/2, as curl sends them over TLS. It is forwarded
+ * to Node's HTTP/1.1 server over an in-memory connection, so that both protocols have the same
+ * routes. `connect` passes a connection to that server.
  */
 async function answerByNode(
   { method, path, authority, headers, body, signal }: HttpRequest,

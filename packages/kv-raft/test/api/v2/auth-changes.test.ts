@@ -1,4 +1,4 @@
-// Changes of users and roles when others change them too, and when the cluster does not answer.
+// Changes to users and roles under concurrent changes and cluster failures.
 import { describe, expect, it } from 'vitest';
 import { AuthChanges } from '../../../src/api/v2/auth-changes.js';
 import type { UserRequest } from '../../../src/api/v2/auth-changes.js';

@@ -1,5 +1,5 @@
-// Auth over HTTP: hostile requests, restarts, and what stays free. Answers that are etcd's own are in
-// sequences/auth-*.txt.
+// v2 auth over HTTP: hostile requests, restarts and public endpoints. The comparisons with etcd's
+// responses are in sequences/auth-*.txt.
 import { beforeAll, describe, expect, it } from 'vitest';
 import { encodeUser } from '../../../src/auth/auth-data.js';
 import { authBackend, setFile } from '../../support/auth-backend.js';
@@ -33,7 +33,7 @@ function put(
   return exchange(url, { method: 'PUT', path, headers, body: JSON.stringify(body) });
 }
 
-/** Auth is on; bob may everything below /a, guests nothing. */
+/** Enables auth. User bob has full access under /a, and guests have none. */
 async function lock(url: string): Promise<void> {
   await form(url, 'PUT', '/v2/keys/a/own', 'value=mine');
   await form(url, 'PUT', '/v2/keys/secret', 'value=TOPSECRET');

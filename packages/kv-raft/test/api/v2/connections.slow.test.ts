@@ -1,4 +1,4 @@
-// More connections than there is room for: who makes it.
+// Which connections are kept and which are closed when the connection limit is reached.
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { IncomingMessage, ServerResponse } from 'node:http';
@@ -10,7 +10,7 @@ import { get } from '../../support/exchange.js';
 
 type Limits = Parameters<typeof ClientListeners.bind>[1];
 
-/** A listener that answers every path but /held. */
+/** Starts a listener that responds to every path, but never finishes the response to /held. */
 async function listening(limits: Partial<Limits>): Promise<{ readonly url: string }> {
   const listeners = await ClientListeners.bind([{ host: '127.0.0.1', port: 0, secure: false }], {
     most: 1_000,
@@ -38,7 +38,7 @@ async function dial(url: string, text: string): Promise<Client> {
   return client;
 }
 
-/** One that is connected from `remoteAddress` and port 9 to a port of ours. */
+/** A socket that appears to be connected from `remoteAddress`, port 9, to `localPort`. */
 function connected(localPort = 1, remoteAddress = '10.0.0.1'): Socket {
   const ends = { localAddress: '10.0.0.9', localPort, remoteAddress, remotePort: 9 };
   return Object.defineProperties(
@@ -52,7 +52,7 @@ const areGone = (sockets: readonly Socket[]): readonly boolean[] =>
 
 const hold = 'GET /held HTTP/1.1\r\nHost: a\r\n\r\n';
 
-/** Connects so many times from a process of its own, and prints how many are up; it gives up after 10 s. */
+/** A script that opens `count` connections and prints how many succeeded. It gives up after 10 s. */
 const crowd = `
   const [port, count] = process.argv.slice(1).map(Number);
   let up = 0;
@@ -67,7 +67,7 @@ describe('a crowd that comes at once', () => {
     const { url } = await listening({});
     const { port } = new URL(url);
 
-    // Nothing is accepted meanwhile: this process waits for the other.
+    // This process blocks on the child, so it accepts no connections meanwhile.
     const up = execFileSync(process.execPath, ['-e', crowd, port, '1000']).toString();
 
     expect(Number(up)).toBe(1_000);
@@ -159,7 +159,7 @@ describe('when there is no room left', () => {
     first.socket.destroy();
     await first.closed;
 
-    // The server hears of it a moment later.
+    // The server notices the close slightly later.
     let answer = await get(url, '/').catch(() => undefined);
     while (answer === undefined) answer = await get(url, '/').catch(() => undefined);
     expect(answer.body).toBe('here');

@@ -1,5 +1,5 @@
-// Requests that etcd takes for something else than their sender meant: refused with -strict-requests,
-// else taken as etcd takes them, with a line in the log.
+// Requests that etcd silently misinterprets. They are rejected with -strict-requests, and otherwise
+// handled as in etcd and logged.
 import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';

@@ -1,5 +1,5 @@
-// What clients are told when the member behind the handlers cannot do what they ask: a backend
-// whose answers the test gives.
+// The error responses that clients get when the member cannot execute their requests. The tests use
+// a stub backend.
 import { describe, expect, it } from 'vitest';
 import type { MemberRefusal, RequestFailure } from '../../../src/member/backend.js';
 import { exchange, get } from '../../support/exchange.js';

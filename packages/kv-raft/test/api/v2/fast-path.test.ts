@@ -1,4 +1,5 @@
-// The short way of a request and the long one: which bytes take which, and that both answer alike.
+// Which requests take the fast path and which go through Node's server, and that both produce the
+// same responses.
 import { once } from 'node:events';
 import { createServer, request as httpRequest } from 'node:http';
 import { connect } from 'node:net';
@@ -19,22 +20,22 @@ const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
 
 type Place = {
   readonly port: number;
-  /** What came by the short way, and what by Node's server. */
+  /** The requests that the fast path handled, and those that Node's server handled. */
   readonly short: WholeRequest[];
   readonly long: string[];
-  /** The time-outs of connections when they were left to Node. */
+  /** The timeout that each socket had when it was passed to Node. */
   readonly timeoutsMs: (number | undefined)[];
-  /** How many answers have left. */
+  /** The number of responses that have been flushed. */
   readonly left: () => number;
-  /** From now on connections end with their answer. */
+  /** Starts closing connections after their response. */
   readonly drain: () => void;
-  /** From now on connections without a request end after this time. */
+  /** Sets the idle timeout of the open connections. */
   readonly limitIdle: (limitMs: number) => void;
 };
 
 const idleMs = 60_000;
 
-/** A server that answers "short" or "long". */
+/** Starts a server whose response body is "short" on the fast path, and "long" through Node. */
 async function listening(answerer: Partial<Answerer> = {}): Promise<Place> {
   const place = {
     short: [] as WholeRequest[],
@@ -110,7 +111,7 @@ class Client {
     this.socket.write(text);
   }
 
-  /** Resolves when so many answers are there; gives their bodies. */
+  /** Waits for `count` responses and returns their bodies. */
   async answers(count: number): Promise<readonly string[]> {
     for (;;) {
       const bodies = this.text.match(/short|long|late/g) ?? [];
@@ -241,7 +242,7 @@ describe('a connection', () => {
   });
 });
 
-/** Answers that are told by hand. */
+/** A handler whose responses the test sends by calling `responders`. */
 function byHand(): {
   readonly tell: ((body?: string) => void)[];
   readonly answer: Answerer['answer'];
@@ -297,7 +298,7 @@ describe('a request behind one that has no answer yet', () => {
     client.send(put);
     await expect.poll(() => tell.length).toBe(1);
 
-    // More than the system keeps for a reader.
+    // More than the kernel's socket buffers hold.
     const bytes = 16 * 1024 * 1024;
     client.send(put);
     await allIsRead(place);
@@ -332,20 +333,20 @@ describe('a request behind one that has no answer yet', () => {
     const answers = await client.answers(3_001);
 
     expect(answers.indexOf('late')).toBe(10);
-    // Where the system cut a request in two, Node has the rest.
+    // If a request was split across TCP reads, Node handled it and all later ones.
     const long = place.long.slice(1).map((line) => line.replace('GET ', ''));
     expect([...asked, ...long].filter((url) => url !== '/v2/keys/a')).toEqual(urls);
   });
 });
 
-/** What was sent before is there: another connection has been answered since. */
+/** Waits for a round trip on another connection, so that earlier data has reached the server. */
 async function allIsRead({ port }: Place): Promise<void> {
   const other = new Client(port);
   other.send('GET /version HTTP/1.1\r\nHost: a\r\n\r\n');
   await other.answers(1);
 }
 
-/** Status, headers and body as they are on the wire, without what differs in any case. */
+/** Returns the raw status, headers and body, with the headers that always differ masked. */
 function ask(url: string, { method, path, headers, body }: Asked, more: object): Promise<unknown> {
   const { hostname: host, port } = new URL(url);
   const length = body === undefined ? {} : { 'Content-Length': Buffer.byteLength(body) };
@@ -371,7 +372,7 @@ function ask(url: string, { method, path, headers, body }: Asked, more: object):
         response.destroy();
       };
       response.on('end', done);
-      // Of a watch the head is all there is.
+      // For a watch, compare only the head.
       if (method === 'GET' && path.includes('wait') && statusCode === 200) done();
     });
     asked.end(body);
@@ -419,7 +420,8 @@ describe('a watch', () => {
       await once(client.socket, 'data');
     }
 
-    // Not before: on a busy machine a request may take longer to arrive.
+    // Shorten the timeout only now, because on a busy machine the requests may take longer than
+    // that to arrive.
     place.limitIdle(20);
     other.send(get);
     await once(other.socket, 'close');
@@ -463,7 +465,7 @@ describe('a watch', () => {
     client.send(watch('wait=true&stream=true'));
     await once(client.socket, 'data');
     client.socket.pause();
-    // More than the system keeps for a reader: "drain" is due when the watch has ended long ago.
+    // More than the kernel's socket buffers hold, so 'drain' fires long after the watch has ended.
     readers[0]?.write(Buffer.alloc(16 * mebibyte, 'x'));
     readers[0]?.end();
     client.send(put);
@@ -512,10 +514,10 @@ it(
 
     for (let i = 0; i < requests && differences.length < 5; i += 1) {
       const asked = randomRequest(prng, i);
-      // Two members tell the times of their own clocks.
+      // Skip TTLs, because each member computes expiration times from its own clock.
       if (!asked.path.startsWith('/v2/keys') || /ttl/.test([asked.path, asked.body].join(' ')))
         continue;
-      // A cookie changes nothing but the way.
+      // A cookie forces the request through Node's server and changes nothing else.
       const [short, long] = await Promise.all([
         ask(one.url, asked, {}),
         ask(other.url, asked, { Cookie: 'a=b' }),

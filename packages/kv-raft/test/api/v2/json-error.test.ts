@@ -1,4 +1,3 @@
-// What is said of a body that is no JSON.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { goJsonError } from '../../../src/api/v2/json-error.js';

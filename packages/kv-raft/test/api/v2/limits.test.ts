@@ -1,4 +1,5 @@
-// The -limit-* flags: one request over each limit, and the same one where there is none.
+// The -limit-* flags. Each test sends a request that exceeds a limit, both to a member with the
+// limit and to one without.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { exchange, form, get, open, parsed } from '../../support/exchange.js';
 import type { Asked } from '../../support/exchange.js';

@@ -1,4 +1,4 @@
-// Listings that are told while they are read: who gets a turn, who makes room, and what a client sees.
+// Streamed listings: backpressure, fair scheduling, eviction, and the bytes that a client receives.
 import { Writable } from 'node:stream';
 import { ManualClock } from '@corral/kit/testing';
 import { Store } from '@corral/store';
@@ -12,7 +12,7 @@ import { serve } from '../../support/served-backend.js';
 
 const content = { dir: false, expiration: undefined, refresh: false };
 
-/** Ten groups of keys, with a value of 2 KiB each by default. */
+/** Creates keys in ten directories, with 2 KiB values by default. */
 function storeWith(keys: number, valueLength = 2_048): Store {
   const store = new Store({ namespaces: ['/0', '/1'] });
   const value = 'v'.repeat(valueLength);
@@ -22,7 +22,7 @@ function storeWith(keys: number, valueLength = 2_048): Store {
   return store;
 }
 
-/** Takes what it is written when the test says so. */
+/** A client that consumes its data only when the test calls `consume`. */
 class SlowReader implements WatchReader {
   text = '';
   isEnded = false;
@@ -54,10 +54,10 @@ class SlowReader implements WatchReader {
   }
 
   onGone(): void {
-    // Only watches ask.
+    // Only watches use this.
   }
 
-  /** Takes all that has been written. */
+  /** Consumes everything that has been written so far. */
   async take(): Promise<void> {
     while (this.#taken !== undefined) {
       const taken = this.#taken;
@@ -168,7 +168,7 @@ describe('a long listing', () => {
     const path = `/v2/keys?${query}recursive=true`;
 
     const short = await get(served.url, path);
-    // Node's server reads this one.
+    // The TE header forces this request through Node's server.
     const long = await exchange(served.url, {
       method: 'GET',
       path: `${path}&x=%2f`,

@@ -1,4 +1,4 @@
-// Content-Types: what counts as a form, and how a header that makes no sense is told.
+// Parsing of Content-Type headers, and the errors for malformed ones.
 import { describe, expect, it } from 'vitest';
 import { parseMediaType } from '../../../src/api/v2/media-type.js';
 

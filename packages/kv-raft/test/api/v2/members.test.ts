@@ -3,7 +3,7 @@ import { exchange, get, membersOf } from '../../support/exchange.js';
 import type { Answer, ListedMember } from '../../support/exchange.js';
 import { sharedMember, startSingleMember } from '../../support/member.js';
 
-// Strict, so that nothing here makes the cluster of one lose its majority.
+// The strict check keeps these tests from costing the single-member cluster its quorum.
 const member = sharedMember(['--strict-reconfig-check']);
 
 function send(method: string, path: string, body: string | Buffer): Promise<Answer> {
@@ -91,7 +91,7 @@ describe('a cluster without the strict check', () => {
     const path = '/v2/members';
     const body = '{"peerURLs":["http://127.0.0.1:9"],"name":"ignored"}';
 
-    // From the moment of the addition two of two are needed, and one is missing.
+    // After the addition, quorum needs both members, and one is not running.
     const added = await exchange(lax.url, { method: 'POST', path, headers, body });
     const { id } = JSON.parse(added.body) as ListedMember;
     const unknown = await exchange(lax.url, { method: 'DELETE', path: `${path}/00abc` });

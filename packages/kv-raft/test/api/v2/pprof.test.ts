@@ -1,4 +1,5 @@
-// Profiles over HTTP: only where they were asked for, one at a time, in formats that Node's tools read.
+// Profiles over HTTP. They are served only if enabled, one at a time, in formats that Node's tools
+// read.
 import { request } from 'node:http';
 import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
@@ -75,7 +76,7 @@ describe('below /debug/pprof', () => {
       expect((await get(api.url, `/debug/pprof/${name}`)).status).toBe(401);
     });
 
-    // A heap snapshot takes the processor for seconds: process/heap-snapshot.test.ts takes one.
+    // A heap snapshot takes seconds of CPU time, so it is covered in process/heap-snapshot.test.ts.
     it.each([
       ['', 200],
       ['profile?seconds=0', 400],

@@ -1,4 +1,4 @@
-// What happens below the API: bytes that are no HTTP, bodies that never end, other origins.
+// HTTP-level behavior: malformed requests, incomplete bodies, pipelining and CORS.
 import { connect } from 'node:net';
 import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
@@ -7,7 +7,7 @@ import { sharedMember, startSingleMember } from '../../support/member.js';
 
 const member = sharedMember(['--cors', 'http://good.example,http://also.example']);
 
-/** Sends bytes as they are; resolves with all that comes back when the server ends, or `until`. */
+/** Sends raw bytes. Resolves to everything received until the server closes the connection or `until` appears. */
 async function raw(bytes: string, until?: string): Promise<string> {
   const socket = connect(Number(new URL(member.url).port), '127.0.0.1');
   await once(socket, 'connect');
@@ -199,7 +199,7 @@ describe('requests behind one that has no answer yet', () => {
     const many = await raw(watch + next.repeat(1_001));
     const socket = connect(Number(new URL(member.url).port), '127.0.0.1');
     socket.write(watch + next);
-    // The watch is open: its head is there.
+    // Receiving the response head shows that the watch is open.
     let text = String(((await once(socket, 'data')) as [Buffer])[0]);
     await exchange(member.url, { method: 'PUT', path: '/v2/keys/quiet?value=1' });
     for await (const chunk of socket) {

@@ -1,5 +1,5 @@
-// Paths and queries in raw bytes, as terminals send what was typed, on every way to a member: by the fast
-// path, by Node's server (for the sake of one more header, or of an earlier request), and over TLS.
+// Unescaped bytes in paths and queries, as typed in a terminal. They are sent by every route: the
+// fast path, Node's server (forced by an extra header or an earlier request), and both over TLS.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
@@ -16,7 +16,7 @@ type Told = { readonly status: number; readonly body: string };
 type Way = {
   readonly scheme: 'http' | 'https';
   readonly headers: string;
-  /** Requests before it on the same connection. */
+  /** The number of requests to send first on the same connection. */
   readonly earlier: number;
 };
 
@@ -29,7 +29,7 @@ const ways: readonly (readonly [string, Way])[] = [
   ["Node's server over TLS", { scheme: 'https', headers: cookie, earlier: 2 }],
 ];
 
-/** One request; the target as it is written, byte for byte. */
+/** Sends one request whose target is written byte for byte. */
 async function ask(url: string, method: string, target: Buffer, way: Way): Promise<Told> {
   const { hostname, port } = new URL(url);
   const at = { host: hostname, port: Number(port) };
@@ -66,7 +66,7 @@ async function answerOn(socket: Socket): Promise<Told> {
   }
 }
 
-/** A member that listens with and without TLS. */
+/** Starts a member that listens both with and without TLS. */
 async function startBoth(): Promise<TestMember & { readonly urlOf: (way: Way) => string }> {
   await using directory = await temporaryDirectory();
   const { cert, key } = makeAuthority(directory.path).issue('server');

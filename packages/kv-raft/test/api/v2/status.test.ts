@@ -131,7 +131,7 @@ describe('what a member says of itself', () => {
       sets: gained('etcd_store_writes_total{action="set"}'),
       lostCreates: gained('etcd_store_writes_failed_total{action="create"}'),
       watches: gained('etcd_store_watch_requests_total'),
-      // The key and the metrics; not the watch.
+      // The GETs of the key and of /metrics count, but the watch does not.
       gets: gained('etcd_http_successful_duration_second_count{method="GET"}'),
     }).toEqual({
       received: 2,
@@ -188,7 +188,7 @@ describe('the peer port', () => {
   });
 });
 
-/** Samples of /metrics by name and labels. */
+/** Returns the samples of /metrics, keyed by name and labels. */
 async function metricsOf(url: string): Promise<ReadonlyMap<string, number>> {
   const { body } = await get(url, '/metrics');
   const samples = body.split('\n').filter((line) => line !== '' && !line.startsWith('#'));

@@ -1,4 +1,4 @@
-// Watches under pressure: what comes faster than it goes out, and what ends before its client does.
+// Watches whose events arrive faster than they are sent, and watches that the server ends.
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { Store } from '@corral/store';
@@ -30,16 +30,17 @@ function snapshotOf(store: Store): Uint8Array[] {
   return chunks;
 }
 
-/** More than the last event has. */
+/** Longer than the last event. */
 const endMax = 20_000;
 
-/** Starts a watch and gives the pieces (HTTP chunks) of its answer until it has seen `lastText`. */
+/** Starts a watch, and returns the HTTP chunks of its response up to the one that contains `lastText`. */
 async function pieces(url: string, path: string, act: () => void, last: string): Promise<string[]> {
   const { hostname, port } = new URL(url);
   const socket = connect({ host: hostname, port: Number(port) });
   socket.write(`GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`);
   let text = '';
-  // To search all of it after each part would take a minute for a long answer on a busy machine.
+  // Search only the tail. Searching the whole response after each read could take a minute on a
+  // busy machine.
   let end = '';
   for await (const data of socket) {
     if (text === '') act();

@@ -7,7 +7,7 @@ import { sharedMember, startSingleMember } from '../../support/member.js';
 
 const member = sharedMember();
 
-/** With a connection that is kept the fast path serves it, else Node's server. */
+/** Keep-alive connections use the fast path, and others go through Node's server. */
 function watch(path: string, connection = 'keep-alive'): Promise<IncomingMessage> {
   const headers = { Connection: connection };
   return open(member.url, { method: 'GET', path: `/v2/keys${path}`, headers });
@@ -18,7 +18,7 @@ async function watchers(): Promise<number> {
   return (JSON.parse(body) as { watchers: number }).watchers;
 }
 
-/** Lines of a stream, as many as wanted. */
+/** Reads and parses `count` lines of a streamed response. */
 async function lines(response: IncomingMessage, count: number): Promise<V2Answer[]> {
   let text = '';
   for await (const chunk of response) {

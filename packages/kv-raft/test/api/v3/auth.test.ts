@@ -1,4 +1,4 @@
-// Users of the v3 API, by gRPC and with certificates, beside what ../../answers compares with etcd.
+// v3 auth over gRPC. The comparisons with etcd's responses are in ../../answers.
 import { ManualClock } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { alarmAction, alarmKind } from '../../../src/api/v3/machine/alarms.js';

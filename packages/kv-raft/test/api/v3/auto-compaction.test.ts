@@ -1,4 +1,4 @@
-// When history is compacted by itself: at the times of etcd 3.5, by the leader alone.
+// Automatic compaction follows the schedule of etcd 3.5 and runs only on the leader.
 import { setImmediate as turn } from 'node:timers/promises';
 import { compactionRequest, putRequest } from '@corral/etcd3';
 import { seededPrng } from '@corral/kit';
@@ -18,7 +18,7 @@ import { cluster } from '../../support/test-cluster.js';
 
 const minuteMs = 60_000;
 
-/** A history whose revision is the minute, and what was compacted at which minute. */
+/** A history whose revision grows by one each minute. It records each compaction with its time. */
 class MinuteHistory {
   readonly clock = new ManualClock();
   readonly log = new RecordingLog();
@@ -54,7 +54,7 @@ it('drops every hour what is older than two hours, the first time after two hour
 
   await history.pass(250);
 
-  // It looks every six minutes, and the revision is the oldest of 21 looks.
+  // The revision is sampled every six minutes, and the oldest of 21 samples is compacted.
   expect(history.compacted).toEqual([
     [120, 1],
     [180, 55],

@@ -1,4 +1,4 @@
-// What a member tells of the v3 API at /metrics, after calls whose count is known.
+// The v3 metrics at /metrics, after a known number of calls.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { get } from '../../support/exchange.js';
 import { sharedMember } from '../../support/member.js';
@@ -12,7 +12,7 @@ beforeAll(() => {
 });
 afterAll(() => client[Symbol.dispose]());
 
-/** The figures of a family by what stands behind its name, those of buckets left out. */
+/** Returns the samples of a metric family, keyed by what follows its name. Histogram buckets are omitted. */
 async function figures(name: string): Promise<Readonly<Record<string, number>>> {
   const { body } = await get(member.url, '/metrics');
   const lines = body.split('\n').filter((line) => line.startsWith(name) && !line.includes('le="'));

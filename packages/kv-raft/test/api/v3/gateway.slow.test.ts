@@ -1,4 +1,4 @@
-// The JSON gateway where its streams, its limits and its clients are special.
+// Edge cases of the JSON gateway: streams, size limits and clients that disconnect.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { connect } from 'node:net';
@@ -116,7 +116,7 @@ describe('the JSON gateway', () => {
       );
       let answer = '';
       socket.on('data', (chunk) => (answer += String(chunk)));
-      // By then the watch would have had an answer.
+      // After two round trips, any response to the watch would have arrived.
       await exchange(member.url, { method: 'POST', path: '/v3/kv/range', body: '{"key":"YQ=="}' });
       await exchange(member.url, { method: 'POST', path: '/v3/kv/range', body: '{"key":"YQ=="}' });
       socket.destroy();

@@ -1,4 +1,4 @@
-// gRPC's own health checks, side by side with those of a real etcd where one is installed.
+// The standard gRPC health service, compared with a real etcd if one is installed.
 import { Client, credentials } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
@@ -8,10 +8,10 @@ import { etcdFound, startEtcd } from '../../support/programs.js';
 const member = sharedMember(['--enable-v3']);
 const service = '/grpc.health.v1.Health';
 const asIs = (bytes: Buffer): Buffer => bytes;
-/** A HealthCheckRequest. */
+/** Encodes a HealthCheckRequest. */
 const named = (name: string): Buffer => Buffer.from(`\n${String.fromCharCode(name.length)}${name}`);
 
-/** Status and message for each name, by a check and by the first message of a watch. */
+/** For each of several service names, returns the result of Check and the first message of Watch. */
 async function told(url: string): Promise<readonly string[]> {
   const client = new Client(new URL(url).host, credentials.createInsecure());
   const answers: string[] = [];

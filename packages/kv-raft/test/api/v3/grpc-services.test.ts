@@ -1,4 +1,4 @@
-// Calls of gRPC whose messages are none of etcd's, or are missing.
+// gRPC calls with malformed or missing request messages.
 import type { RpcName } from '@corral/etcd3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { sharedMember } from '../../support/member.js';
@@ -11,7 +11,7 @@ beforeAll(() => {
 });
 afterAll(() => client[Symbol.dispose]());
 
-/** What a call ends with that sends these bytes alone. */
+/** Sends only these bytes, and returns the error that the call ends with. */
 async function failureOf(name: RpcName, bytes: string): Promise<unknown> {
   const stream = client.open(name);
   stream.raw.end(Buffer.from(bytes, 'latin1'));

@@ -1,4 +1,4 @@
-// Health checks of a member in trouble.
+// The health checks of an unhealthy member.
 import { expect, it } from 'vitest';
 import { alarmAction, alarmKind } from '../../../src/api/v3/machine/alarms.js';
 import { Health } from '../../../src/api/v3/health.js';

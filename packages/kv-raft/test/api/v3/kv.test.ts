@@ -1,4 +1,4 @@
-// Keys over gRPC on the client port of a real member, beside the v2 API.
+// The KV service over gRPC, on a real member's client port, alongside the v2 API.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -58,7 +58,7 @@ describe('keys over gRPC', () => {
       Number((await get(member.url, '/v2/keys')).headers['x-raft-index']);
     const before = await indexOf();
 
-    // The member itself may write an entry meanwhile.
+    // The member may append an entry of its own meanwhile, so repeat the read.
     for (let times = 0; times < 10; times += 1) {
       const read = await client.call('txn', { success: [{ requestRange: { key: 'none' } }] });
       expect(read).toMatchObject({ succeeded: true, responses: [{ responseRange: { count: 0 } }] });
@@ -110,7 +110,7 @@ describe('keys over gRPC', () => {
 
     expect(old).toMatchObject({ node: { value: '2' } });
     expect((await client.call('range', { key: '/both' })).kvs[0]?.modRevision).toBe(revision);
-    // The version of a new cluster rises once its members have told theirs.
+    // A new cluster's version rises once its members have published theirs.
     await expect
       .poll(async () => (await get(member.url, '/version')).body)
       .toBe('{"etcdserver":"3.6.14","etcdcluster":"3.6.0","storage":"3.6.0"}');

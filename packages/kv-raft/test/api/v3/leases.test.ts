@@ -1,4 +1,4 @@
-// Leases on three members, on a manual clock: nobody ends one early, and nobody forgets one.
+// Leases in a three-member cluster on a manual clock. No lease expires early, and none is overlooked.
 import { seededPrng } from '@corral/kit';
 import { onTestFinished, describe, expect, it } from 'vitest';
 import { commandType, encodeNumbers } from '../../../src/api/v3/machine/commands.js';
@@ -39,7 +39,7 @@ class LeasingCluster {
     }
   }
 
-  /** Grants a lease and puts a key with its name on it. */
+  /** Grants a lease, and attaches a key that is named after its ID. */
   async grant(by: string, id: bigint, ttl: number): Promise<number> {
     const member = this.members.get(by)!;
     const calls = leaseCalls(member, { prng: seededPrng(1), ttlMin: 2 });
@@ -59,7 +59,7 @@ class LeasingCluster {
     return result.ok ? result.response.kvs.map(({ key }) => key) : [];
   }
 
-  /** Lets time pass in steps, so that everybody acts in order. */
+  /** Advances the clock in small steps, so that the members' timers fire in order. */
   async pass(ms: number): Promise<void> {
     const end = this.cluster.clock.now() + ms;
     await this.cluster.until('the time', () =>
@@ -173,7 +173,7 @@ describe('a lease', () => {
 });
 
 describe("a renewal, with etcd's failover", () => {
-  /** Renews at `by` when `disruptLeader` has taken the leader away; gives the outcome, and when it came. */
+  /** Calls `disruptLeader`, then renews a lease on `renewer`. Returns the TTL or error, and the elapsed time. */
   async function renewedWithout(
     lose: (leasing: LeasingCluster, leader: string) => unknown,
     by: 'follower' | 'leader',

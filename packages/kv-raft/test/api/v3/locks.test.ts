@@ -1,4 +1,4 @@
-// Locks and elections, whose keys are those that etcd's library for clients makes.
+// Locks and elections, which use the same keys as etcd's client library.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import { sharedMember } from '../../support/member.js';
@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => client[Symbol.dispose]());
 
-/** Resolves when so many clients are in a queue. */
+/** Resolves when the queue has `count` entries. */
 const queued = (name: string, count: number): Promise<true> =>
   poll(
     async () => {

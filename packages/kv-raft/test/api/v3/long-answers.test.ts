@@ -1,4 +1,5 @@
-// Answers that are made while they are sent: what they hold, and what happens to them meanwhile.
+// Large responses, which are encoded as they are sent: their content, and the effect of concurrent
+// writes.
 import { rangeResponse, readJson } from '@corral/etcd3';
 import type { WatchResponse } from '@corral/etcd3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -12,7 +13,7 @@ const keys = Array.from({ length: 6000 }, (_, i) => `l/${String(i).padStart(4, '
 const all = { key: 'l/', rangeEnd: 'l0' };
 const value = 'v'.repeat(400);
 
-/** In two requests, as one would be too long. */
+/** Uses two transactions, because one would exceed the request size limit. */
 async function putAll(): Promise<void> {
   for (const some of [keys.slice(0, 3000), keys.slice(3000)]) {
     await client.call('txn', { success: some.map((key) => ({ requestPut: { key, value } })) });

@@ -1,4 +1,4 @@
-// Members, alarms, space and snapshots over the v3 API.
+// Membership, alarms, quota and snapshots through the v3 API.
 import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -172,7 +172,7 @@ describe('the member', () => {
       expect(part.version).toBe('3.6.0');
       left.push(part.remainingBytes);
     }
-    // The last part is a hash, which does not count.
+    // The last chunk is a checksum, which `remainingBytes` does not count.
     expect(left.slice(-2)).toEqual([0, 0]);
     expect(left[0]).toBeGreaterThan(0);
     await writeFile(path, Buffer.concat(blobs));

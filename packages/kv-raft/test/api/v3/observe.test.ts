@@ -1,4 +1,4 @@
-// A client that observes an election at a member that lags behind the others.
+// Observing an election on a member that lags behind the others.
 import type { LeaderResponse, Sparse } from '@corral/etcd3';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';

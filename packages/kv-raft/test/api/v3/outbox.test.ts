@@ -1,4 +1,4 @@
-// The order of a stream's messages, some of which take several turns.
+// Message ordering in a stream, where a large message takes several event-loop iterations.
 import { expect, it } from 'vitest';
 import { Outbox } from '../../../src/api/v3/outbox.js';
 

@@ -1,4 +1,5 @@
-// Rights that are judged late enough: a member that is behind lets nobody through who has lost them.
+// Permissions are checked against current state, so a lagging member does not admit a user who has
+// lost them.
 import { compactionRequest, putRequest, rangeRequest, rpcs } from '@corral/etcd3';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
@@ -26,7 +27,7 @@ function makeMachine(): V3Machine {
   return machine;
 }
 
-/** A member that is behind, and the machine that stands for what the cluster has agreed on. */
+/** Creates a lagging member, and a machine that holds the cluster's committed state. */
 function pair(): { stale: V3Member; agreed: V3Machine; removed: string[] } {
   const agreed = makeMachine();
   agreed.store.put(putRequest.decode(putRequest.encode({ key: 'a', value: '1' })));
@@ -68,7 +69,7 @@ describe('a user who has lost the root role', () => {
     'changes nothing through a member that is behind (auth %s)',
     async (on) => {
       const { stale, agreed, removed } = pair();
-      // The member may even have missed that there are users at all.
+      // The member may not even know yet that auth is enabled.
       if (on) stale.machine.auth.enable();
       agreed.auth.enable();
       agreed.auth.revokeRole('ann', 'root');

@@ -1,4 +1,4 @@
-// Peers that dial while a member starts, and clients that stay when it stops.
+// Peers that connect during startup, and clients that stay connected during shutdown.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
@@ -65,7 +65,7 @@ it('is not kept from its end by clients that connect again and again', async () 
   using first = new V3Client(url);
   await first.call('range', { key: 'a' });
 
-  // To wait for that long would take longer than a test may.
+  // The test times out if the member waits for this grace period.
   await started.stop({ graceMs: 600_000 });
   isStopped = true;
 
@@ -89,7 +89,7 @@ it("ends calls that last longer than it waits without a word when it stops with 
   const ends = Promise.allSettled([renewals.next(), watch.next(), finish(inJson)]);
   await started.stop({ graceMs: 20 });
 
-  // Neither message nor status.
+  // The gRPC streams end with neither a message nor a status.
   const nothing = { status: 'fulfilled', value: undefined };
   const cut = {
     status: 'rejected',

@@ -1,4 +1,4 @@
-// Watches over gRPC: nothing is lost, doubled or out of order, however slow the reader is.
+// Watches over gRPC. No event is lost, duplicated or reordered, however slow the client is.
 import type { WatchResponse } from '@corral/etcd3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sharedMember } from '../../support/member.js';
@@ -16,7 +16,7 @@ async function put(key: string, value = ''): Promise<number> {
   return (await client.call('put', { key, value })).header!.revision;
 }
 
-/** What counts in a response. */
+/** Reduces a response to the fields that the tests compare. */
 function brief(response: WatchResponse | undefined): unknown {
   const { watchId, created, canceled, compactRevision, cancelReason, events } = response!;
   const flags = Object.entries({ created, canceled }).flatMap(([name, is]) => (is ? [name] : []));

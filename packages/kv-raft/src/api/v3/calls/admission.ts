@@ -1,5 +1,6 @@
-// What every call passes, by gRPC or as JSON, before it does anything: a learner refuses most, a member without a leader
-// refuses those who want one, and a call waits for a token that is on its way. (etcd 3.5, v3rpc/interceptor.go)
+// Admission checks that run before every gRPC or JSON call (etcd 3.5, v3rpc/interceptor.go). A
+// learner rejects most calls, and a member without a leader rejects calls that require one. A call
+// whose auth token has not been replicated yet waits for it.
 import type { RpcName } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
 import type { Backend } from '../../../member/backend.js';
@@ -24,7 +25,7 @@ export class Admission {
     this.#demand = new LeaderDemand(member.backend, clock, electionMs);
   }
 
-  /** Makes the call `name`, or refuses as a call does. */
+  /** Runs the unary call `name` if it is admitted. Otherwise throws a `GrpcError`. */
   call(
     name: RpcName,
     call: AnyUnary,
@@ -40,7 +41,7 @@ export class Admission {
     return callLater(arrival, (kept) => call(request, kept, caller), bytes, caller);
   }
 
-  /** Opens the stream `name`, or throws. */
+  /** Opens the stream `name` if it is admitted. Otherwise throws a `GrpcError`. */
   open(name: RpcName, open: AnyStream, client: Client<object>, caller: Caller): OpenStream<object> {
     const { backend, callers } = this.#member;
     if (backend.isLearner && name !== 'snapshot') throw refusal('notForLearners');
@@ -62,7 +63,7 @@ export class Admission {
     const { failover, raft } = this.#member.backend;
     const isWithout =
       failover === 'quick'
-        ? // Clients of Go give their watches up for this answer, so an election alone is no reason for it.
+        ? // Go clients abandon their watches on this error, so a mere election must not trigger it.
           raft.leaderlessMs > leaderlessMax * this.#electionMs
         : raft.leaderId === undefined;
     if (isWithout) throw refusal('noLeader');
@@ -70,8 +71,8 @@ export class Admission {
 }
 
 /**
- * Answered with what this member has, without asking others. A learner may lag, and does not know whether it does: it
- * leaves all else to members that vote.
+ * A learner serves only calls that use local state alone. It may lag without knowing it, so it
+ * leaves all other calls to the voters.
  */
 function isLocal(name: RpcName, request: object): boolean {
   const isPlainRead = 'serializable' in request && request.serializable === true;

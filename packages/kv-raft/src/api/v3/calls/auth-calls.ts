@@ -1,5 +1,5 @@
-// The calls of the Auth service. A password is hashed by the member that is asked, beside its event loop, and
-// only the hash goes on from there.
+// The Auth service. The member that receives a password hashes it off the event loop, and only the
+// hash is replicated.
 import { randomInt } from 'node:crypto';
 import { internalAuthenticateRequest, rpcs } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
@@ -29,7 +29,7 @@ export function authCalls(member: V3Member, passwords: Passwords, webTokens?: We
   } satisfies UnaryCalls;
 }
 
-/** Those that hash a password before anything goes into the log. */
+/** Calls that hash a password before they are proposed. */
 function passwordChanges(member: V3Member, passwords: Passwords) {
   const { callers } = member;
   const hashed = async (password: string): Promise<string> => {
@@ -76,9 +76,9 @@ function logins(member: V3Member, passwords: Passwords, webTokens: WebTokens | u
         if (verdict === 'busy') throw refusal('tooManyRequests');
         if (verdict === 'wrong') throw refusal('authenticationFailed');
         const token = webTokens?.issue({ name, revision }) ?? (await simpleToken(name));
-        // Such a login is not in the log, whose newest changes of users have to be known here.
+        // A JWT login bypasses the log, so catch up with the latest user changes explicitly.
         if (webTokens !== undefined) await member.catchUp();
-        // The password may have changed while it was compared.
+        // Retry if the auth data changed meanwhile, because the password may have changed.
         if (revision === auth.revision) return { header: member.header(store.revision), token };
       }
     },
@@ -105,7 +105,7 @@ function readCalls(member: V3Member) {
       callers.demandRoot(caller);
       return { header: header(), roles: auth.roleNames() };
     },
-    /** Users may look at themselves, and at their roles. */
+    /** Users may read their own record and their own roles without being root. */
     async userGet({ name }, _bytes, caller) {
       await member.catchUp();
       if (callers.askerOf(caller).name !== name) callers.demandRoot(caller);
@@ -124,7 +124,7 @@ function readCalls(member: V3Member) {
   } satisfies UnaryCalls;
 }
 
-/** For the role root, whatever was granted to it. */
+/** The permission that is reported for the root role, regardless of its actual grants. */
 const everything = { permType: 2, key: '', rangeEnd: '\0' };
 
 const noPasswordText = 'auth: authentication failed, password was given for no password user';
@@ -139,7 +139,7 @@ type Change = (
   caller: Caller,
 ) => Promise<{ header: ReturnType<V3Member['header']> }>;
 
-/** Those that go into the log as they come. */
+/** Calls whose requests are proposed unchanged. */
 function plainChanges(member: V3Member) {
   const call =
     (name: AuthChangeName): Change =>

@@ -1,4 +1,4 @@
-// The sender of a call: the user of its token, or the one whom the client's certificate names.
+// Authenticates the sender of a call, by its token or by the common name in its client certificate.
 import type { Socket } from 'node:net';
 import type { Asker, AuthStore } from '@corral/mvcc';
 import { nobody } from '@corral/mvcc';
@@ -10,9 +10,9 @@ import type { WebTokens } from './web-tokens.js';
 export type Caller = {
   readonly metadata: { get(name: string): string | undefined };
   readonly socket: Socket;
-  /** Set it to hear that the client no longer waits for an answer. */
+  /** A call can set this to be notified when the client cancels. */
   onCancel: (() => void) | undefined;
-  /** The call came as JSON: then certificates name nobody, as in etcd. */
+  /** True for JSON gateway calls. As in etcd, a client certificate does not authenticate these. */
   readonly isJson?: boolean;
 };
 
@@ -23,10 +23,10 @@ export class Callers {
   readonly #tokens: Tokens;
   readonly #webTokens: WebTokens | undefined;
   readonly #log: Log;
-  /** To read a certificate takes long, and connections last. */
+  /** Cached per connection, because reading a certificate is slow and connections are long-lived. */
   readonly #certified = new WeakMap<Socket, string | undefined>();
 
-  /** With `webTokens` there are no others. */
+  /** If `webTokens` is given, simple tokens are not accepted. */
   constructor(auth: AuthStore, tokens: Tokens, log: Log, webTokens?: WebTokens) {
     this.#auth = auth;
     this.#tokens = tokens;
@@ -34,7 +34,10 @@ export class Callers {
     this.#webTokens = webTokens;
   }
 
-  /** Throws for a token that is none, or none any more. Nobody has to be known where there are no users. */
+  /**
+   * Returns the caller's identity, which is anonymous while auth is disabled. Throws if the token
+   * is invalid or has expired.
+   */
   askerOf(caller: Caller): Asker {
     const { enabled, revision } = this.#auth;
     if (!enabled) return nobody;
@@ -51,8 +54,9 @@ export class Callers {
   }
 
   /**
-   * For the messages of a stream, which may outlive its token: a web token counts from the first of them on, with the
-   * rights of now. Throws also for nobody, where there are users.
+   * Returns a function that authenticates each message of a stream. A stream may outlive its JWT,
+   * so a JWT is verified only for the first message, and later ones get that user's current
+   * permissions. The function throws for an anonymous caller if auth is enabled.
    */
   askersOf(caller: Caller): () => Asker {
     let name: string | undefined;
@@ -76,7 +80,10 @@ export class Callers {
     refuse(this.#auth.refusalOfRoot(this.askerOf(caller)));
   }
 
-  /** A client may come with a token that another member gave it a moment ago: resolves when it is here. */
+  /**
+   * Another member may have issued the token so recently that this member has not applied it yet.
+   * In that case, returns a promise that resolves once this member has caught up.
+   */
   tokenOnItsWay(caller: Caller): Promise<void> | undefined {
     const token = this.#auth.enabled ? tokenOf(caller) : undefined;
     if (token === undefined) return undefined;

@@ -1,10 +1,12 @@
-// How a call of the v3 API is written, whatever protocol it comes by: decoded requests in, answers out.
+// The protocol-independent interfaces of v3 call handlers, which take decoded requests and return
+// responses.
 import type { Rpc, RpcName, Sparse, rpcs } from '@corral/etcd3';
 import type { Caller } from './callers.js';
 
 /**
- * `bytes` are the request as protobuf, for the log; they may change once the call has returned. An answer
- * that is there at once is no promise, since that costs time. Throws (or rejects with) a GrpcError to refuse.
+ * `bytes` is the protobuf-encoded request, for proposing it. The buffer may be reused after the
+ * call returns. A response that is available at once is returned without a promise, which is
+ * faster. To reject the call, throw or reject with a `GrpcError`.
  */
 export type UnaryCall<Request, Response> = (
   request: Request,
@@ -12,23 +14,23 @@ export type UnaryCall<Request, Response> = (
   caller: Caller,
 ) => Sparse<Response> | Promise<Sparse<Response>>;
 
-/** The client that waits for the answers of a stream. */
+/** The receiving end of a stream's responses. */
 export interface Client<Response> {
-  /** False: the message is taken, and the next ones are to wait until the call is told to go on. */
+  /** Always accepts the message. Returns false if the call should send no more until `resume` is called. */
   send(response: Sparse<Response>): boolean;
   end(): void;
-  /** A GrpcError, or what is only logged. */
+  /** Ends the stream with an error. Anything but a `GrpcError` is logged instead of being shown to the client. */
   fail(error: unknown): void;
 }
 
-/** A stream under way. Only `receive` may throw. */
+/** The handler of an open stream. Only `receive` may throw. */
 export interface OpenStream<Request> {
   take(request: Request): void;
-  /** The client takes messages again. */
+  /** Called when the client can take messages again. */
   goOn?(): void;
-  /** The client will send no more. */
+  /** Called when the client has finished sending. */
   halfClosed?(): void;
-  /** Nobody waits for answers any more. */
+  /** Called when the client no longer waits for responses. */
   closed?(): void;
 }
 
@@ -37,13 +39,13 @@ export type StreamCall<Request, Response> = (
   caller: Caller,
 ) => OpenStream<Request>;
 
-/** Calls in which one side may send any number of messages. */
+/** The calls in which at least one side streams messages. */
 export type StreamName = 'watch' | 'leaseKeepAlive' | 'snapshot' | 'observe';
 
 type MessagesOf<Name extends RpcName> =
   (typeof rpcs)[Name] extends Rpc<infer Request, infer Response> ? [Request, Response] : never;
 
-/** Some calls, by their names in etcd3's table. */
+/** A subset of the unary calls, keyed by their names in `rpcs`. */
 export type UnaryCalls = {
   readonly [Name in Exclude<RpcName, StreamName>]?: UnaryCall<
     MessagesOf<Name>[0],
@@ -53,5 +55,5 @@ export type UnaryCalls = {
 type StreamCalls = {
   readonly [Name in StreamName]: StreamCall<MessagesOf<Name>[0], MessagesOf<Name>[1]>;
 };
-/** All of them. */
+/** The complete table of calls. */
 export type Calls = { readonly unary: Required<UnaryCalls>; readonly streams: StreamCalls };

@@ -1,4 +1,4 @@
-// The calls of the Cluster service. Members are those of the v2 API, whose ids are hex there.
+// The Cluster service. It manages the same members as the v2 API, where IDs are hex strings.
 import type { Member as V3MemberEntry } from '@corral/etcd3';
 import type { GrpcError } from '@corral/grpc';
 import type {
@@ -21,7 +21,7 @@ export function clusterCalls(member: V3Member) {
     if (!outcome.ok) throw refusalOf(outcome.refusal);
     return { ...listed(), member: entryOf(outcome.member) };
   };
-  /** This member may be behind, and not know of rights that somebody has lost. */
+  /** Catch up first, because a lagging member may not know that a permission was revoked. */
   const demandRoot = async (caller: Caller): Promise<void> => {
     await member.catchUp();
     callers.demandRoot(caller);
@@ -62,7 +62,7 @@ function entryOf({ id, name, peerUrls, clientUrls, isLearner = false }: Member):
   return { id: idOf(id), name, peerUrls, clientUrls, isLearner };
 }
 
-/** A URL that does not parse would end every member of a real etcd. */
+/** In a real etcd, an unparsable URL would crash every member. */
 function checkUrls(urls: readonly string[]): void {
   const isSound = (url: string): boolean =>
     /^https?:\/\/[^/?#]+:\d+$/.test(url) && URL.canParse(url);

@@ -7,16 +7,16 @@ export class V3Counts {
   puts = 0;
   deletions = 0;
   ranges = 0;
-  /** Those with more than one operation. */
+  /** Counts only transactions with more than one operation. */
   transactions = 0;
-  /** That watchers were told of. */
+  /** Events that were sent to watchers. */
   events = 0;
   leasesGranted = 0;
   leasesRenewed = 0;
   leasesRevoked = 0;
   leasesExpired = 0;
 
-  /** A command was applied; clients of other members may have sent it. */
+  /** Counts an applied command, including commands from clients of other members. */
   applied({ type, bytes }: V3Command, result: Result<unknown, unknown>): void {
     if (!result.ok) return;
     switch (type) {

@@ -1,4 +1,4 @@
-// The calls of the KV service. Faults of a request are found before anything is proposed.
+// The KV service. Requests are validated before anything is proposed.
 import {
   checkDeleteRange,
   checkPut,
@@ -48,7 +48,7 @@ export function kvCalls(member: V3Member) {
       };
       if (request.serializable) return read();
       const wait = member.catchUp();
-      // A single key costs less than to hear of its client.
+      // Reading a single key is cheaper than tracking whether its client cancels.
       return request.rangeEnd === '' ? wait.then(read) : scheduler.runBehind(wait, read, caller);
     },
     put(request, bytes, caller) {
@@ -89,7 +89,10 @@ export function kvCalls(member: V3Member) {
   } satisfies UnaryCalls;
 }
 
-/** A reading may wait for its first part. The rights of that moment count, since it shows what there is then. */
+/**
+ * Checks permissions when the read actually starts, which may be after a wait, because it returns
+ * the data as of that moment.
+ */
 function* judged<Value>(judge: () => void, parts: Generator<undefined, Value>) {
   judge();
   return yield* parts;

@@ -1,9 +1,9 @@
-// Calls that wait until their token has arrived from another member.
+// Delays calls until their auth token, issued by another member, has been replicated to this one.
 import type { Caller } from './callers.js';
 import type { Client, OpenStream } from './calls.js';
 import { refusal } from './refusals.js';
 
-/** `call` gets a copy of the bytes, which outlives the request. */
+/** `call` receives a copy of `bytes`, because the original is only valid during the request. */
 export function callLater<Answer>(
   arrival: Promise<void>,
   call: (bytes: Uint8Array) => Answer | Promise<Answer>,
@@ -19,7 +19,7 @@ export function callLater<Answer>(
   });
 }
 
-/** Requests that come meanwhile are served when the stream is open. */
+/** Requests that arrive in the meantime are queued until the stream is open. */
 export function openLater(
   arrival: Promise<void>,
   open: () => OpenStream<object>,

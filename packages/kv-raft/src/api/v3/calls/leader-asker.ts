@@ -1,16 +1,17 @@
-// Questions about leases in the way of etcd: a member passes them to the leader by itself, and asks again when that one
-// has ended or does not lead any more, or when the connection to it was lost and is back. What a silent leader was asked
-// waits for it in vain. (etcd 3.5, etcdserver/v3_server.go, LeaseRenew)
+// Sends lease requests to the leader the way etcd does (3.5, `LeaseRenew` in
+// etcdserver/v3_server.go). A request is retried if the leader exits or steps down, or if the
+// connection to it is lost and restored. A request to an unresponsive leader waits until it times
+// out.
 import { setMaxListeners } from 'node:events';
 import type { Clock } from '@corral/kit';
 import type { Backend, RequestFailure } from '../../../member/backend.js';
 import { requestMsMax } from '../../../member/limits.js';
 import { refusal } from './refusals.js';
 
-/** Between two leaders that are asked, and between two looks at one that has yet to answer. */
+/** The delay before a retry, and the interval between checks on a leader that has not responded yet. */
 const pauseMs = 50;
 
-/** The leader that was asked is lost, or leads no more. */
+/** Failures which mean that the leader is unreachable or has stepped down. */
 export const ofLeader: readonly RequestFailure[] = [
   'E_RAFT_LEADER_CHANGED',
   'E_RAFT_TIMEOUT',
@@ -25,7 +26,7 @@ export class LeaderAsker {
   readonly #clock: Clock;
   readonly #electionMs: number;
   readonly #end = new AbortController();
-  /** Since when this member knows its leader, as far as questions have looked. */
+  /** The leader that a request last observed, and when it was first observed. */
   #known: { readonly leader: string | undefined; readonly since: number };
 
   constructor(backend: Backend, clock: Clock, electionMs: number) {
@@ -36,7 +37,7 @@ export class LeaderAsker {
     setMaxListeners(0, this.#end.signal);
   }
 
-  /** `send` asks whoever leads; it gives undefined where that came to nothing with the leader. */
+  /** Calls `send` until it succeeds or times out. `send` returns undefined if it failed because of the leader. */
   async ask<Answer>(send: () => Promise<Answer | undefined>): Promise<Answer> {
     const deadline = this.#clock.now() + requestMsMax(this.#electionMs);
     while (this.#clock.now() < deadline) {
@@ -52,7 +53,7 @@ export class LeaderAsker {
     this.#end.abort();
   }
 
-  /** Without one, it is looked for once in each election time-out. */
+  /** While there is no leader, checks once per election timeout. */
   async #leader(deadline: number): Promise<string> {
     for (;;) {
       const { leaderId } = this.#backend.raft;
@@ -63,7 +64,7 @@ export class LeaderAsker {
     }
   }
 
-  /** Undefined: whoever leads is to be asked again, or the time is over. */
+  /** Resolves to undefined if the request should be retried or the deadline has passed. */
   #askOne<Answer>(
     leader: string,
     send: () => Promise<Answer | undefined>,
@@ -79,7 +80,7 @@ export class LeaderAsker {
       };
       const look = (): void => {
         const now = this.#backend.linkTo(leader);
-        // What was on its way is lost with the connection.
+        // A request in flight is lost with its connection.
         const isBack = typeof now === 'number' && now !== link;
         if (isBack || this.#isLost(leader) || this.#clock.now() >= deadline) settle();
       };
@@ -91,7 +92,10 @@ export class LeaderAsker {
     });
   }
 
-  /** Its process has ended, or it can say that it leads no more. One that is silent says nothing. */
+  /**
+   * True if the leader's process has exited, or if it is reachable and no longer the leader. An
+   * unresponsive leader does not count as lost.
+   */
   #isLost(leader: string): boolean {
     const backend = this.#backend;
     const { leaderId } = backend.raft;
@@ -100,7 +104,7 @@ export class LeaderAsker {
     if (leader === backend.memberId) return leaderId !== leader;
     const link = backend.linkTo(leader);
     if (typeof link !== 'number') return link === 'ended';
-    // A connection to one that was paused lasts for an election time-out.
+    // The connection to a paused member still appears to be up for one election timeout.
     return leaderId !== leader && now - this.#known.since > this.#electionMs;
   }
 

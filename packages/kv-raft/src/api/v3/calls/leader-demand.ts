@@ -1,16 +1,20 @@
-// Streams of clients that want a member with a leader (metadata `hasleader`): as with etcd they end when none comes back.
+// As in etcd, ends the streams that require a leader (`hasleader` metadata) if the member stays
+// without one.
 import type { Clock } from '@corral/kit';
 import type { Backend } from '../../../member/backend.js';
 import type { Client, OpenStream } from './calls.js';
 import { refusal } from './refusals.js';
 
-/** Election time-outs without a leader, as seen once in each. (etcd 3.5, v3rpc/interceptor.go) */
+/**
+ * The number of consecutive leaderless checks, one per election timeout, after which streams end
+ * (etcd 3.5, v3rpc/interceptor.go).
+ */
 export const leaderlessMax = 3;
 
 export class LeaderDemand {
   readonly #backend: Backend;
   readonly #timer: { cancel(): void };
-  /** What ends each open stream. */
+  /** For each open stream, a function that terminates it. */
   readonly #streams = new Set<() => void>();
   #leaderless = 0;
 
@@ -19,7 +23,7 @@ export class LeaderDemand {
     this.#timer = clock.every(electionMs, () => this.#look(), { background: true });
   }
 
-  /** Opens a stream that ends without a leader. */
+  /** Opens a stream that is terminated if the member stays leaderless. */
   open(
     open: (client: Client<object>) => OpenStream<object>,
     client: Client<object>,
@@ -54,7 +58,7 @@ export class LeaderDemand {
   }
 }
 
-/** Tells when the stream is ended from here. */
+/** Wraps `client` so that `unregister` is called when the server ends the stream. */
 function leaving(client: Client<object>, leave: () => void): Client<object> {
   return {
     send: (response) => client.send(response),

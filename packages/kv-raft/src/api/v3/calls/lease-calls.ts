@@ -1,4 +1,4 @@
-// The calls of the Lease service.
+// The Lease service.
 import { leaseGrantRequest } from '@corral/etcd3';
 import type {
   LeaseGrantRequest,
@@ -17,9 +17,9 @@ import type { V3Member } from './v3-member.js';
 
 export type LeaseOptions = {
   readonly prng: Prng;
-  /** Shorter ones are raised to this many seconds, so that a lease outlives an election. */
+  /** The minimum TTL in seconds. Shorter TTLs are raised to it, so that a lease survives an election. */
   readonly ttlMin: number;
-  /** Resolves when this member knows what the leader knows of leases; default: as before each read. */
+  /** Resolves once this member's lease state is as recent as the leader's. Default: the read barrier. */
   readonly catchUp?: () => Promise<void>;
 };
 
@@ -66,7 +66,7 @@ export function leaseCalls(
   } satisfies UnaryCalls;
 }
 
-/** One answer for each request, in their order. */
+/** Sends one response per request, in order. */
 export function keepAliveCall(
   member: V3Member,
   keeper: LeaseKeeper,
@@ -87,7 +87,8 @@ export function keepAliveCall(
       take({ id }) {
         refuse(access.refusalOfLease(askerNow(), 'write', id));
         waiting += 1;
-        // As in etcd: a later revision may be one at which a revocation has deleted the keys of the lease.
+        // As in etcd, take the header before renewing. At a later revision, a revocation may have
+        // deleted the lease's keys.
         const header = member.header(store.revision);
         keeper.renew(id).then(
           (ttl) => {
@@ -107,7 +108,7 @@ export function keepAliveCall(
   };
 }
 
-/** Positive, as etcd's. */
+/** IDs are positive, as in etcd. */
 function newId(prng: Prng): bigint {
   return (BigInt(prng.below(2 ** 31)) << 32n) | BigInt(prng.below(2 ** 32 - 1) + 1);
 }

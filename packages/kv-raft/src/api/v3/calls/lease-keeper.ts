@@ -1,4 +1,4 @@
-// Ends leases on the leader, and gathers what clients renew into few entries of the log.
+// Expires leases on the leader, and batches the clients' lease renewals into few log entries.
 import type { Clock } from '@corral/kit';
 import type { Result } from '@corral/mvcc';
 import type { RequestFailure } from '../../../member/backend.js';
@@ -10,9 +10,9 @@ import type { Cause } from './refusals.js';
 import type { V3Member } from './v3-member.js';
 import { Waiters } from './waiters.js';
 
-/** As often as etcd looks for leases that are over. */
+/** etcd checks for expired leases at the same interval. */
 const lookMs = 500;
-/** Leases that one entry ends. */
+/** The maximum number of leases that one log entry expires. */
 const endedMax = 500;
 
 type Renewal = {
@@ -28,14 +28,14 @@ export class LeaseKeeper {
   readonly #clock: Clock;
   readonly #electionMs: number;
   readonly #timer: { cancel(): void };
-  /** Undefined with the quick failover. */
+  /** Undefined if the failover mode is 'quick'. */
   readonly #asker: LeaderAsker | undefined;
-  /** Streams of renewals that are open. */
+  /** The open keep-alive streams. */
   readonly #clients = new Waiters();
   #renewals: Renewal[] = [];
   #isRenewing = false;
   #isEnding = false;
-  /** That of the leader whom this member has noticed last. */
+  /** The term of the last leader that this member observed. */
   #term = 0;
 
   constructor(member: V3Member, clock: Clock, electionMs: number) {
@@ -48,7 +48,7 @@ export class LeaseKeeper {
     this.#timer = clock.every(lookMs, () => this.#look(), { background: true });
   }
 
-  /** Gives a lease all its time again; resolves with that in seconds, 0 where there is no such lease. */
+  /** Resets a lease to its full TTL. Resolves to the TTL in seconds, or 0 if the lease does not exist. */
   renew(id: bigint): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#renewals.push({ id, resolve, reject });
@@ -56,7 +56,7 @@ export class LeaseKeeper {
     });
   }
 
-  /** Resolves when this member knows all that the leader knows of leases. */
+  /** Resolves once this member's lease state is as recent as the leader's. */
   async catchUp(): Promise<void> {
     const { backend } = this.#member;
     if (this.#asker === undefined) return this.#member.catchUp();
@@ -68,7 +68,7 @@ export class LeaseKeeper {
     });
   }
 
-  /** A client that is to hear when this member stops; gives what ends that. */
+  /** Registers a client to be notified when this member stops. Returns a function that unregisters it. */
   join(client: Pick<Client<never>, 'fail'>): () => void {
     return this.#clients.join(client);
   }
@@ -79,10 +79,13 @@ export class LeaseKeeper {
     if (this.#asker === undefined) this.#clients.end(refusal('serverStopped'));
   }
 
-  /** Those that come in one turn share an entry, and with the quick failover wait for the one that is on its way. */
+  /**
+   * Renewals that arrive together share a log entry. With quick failover, a batch also waits for
+   * the previous one to finish.
+   */
   async #renewAll(): Promise<void> {
     this.#isRenewing = true;
-    // Behind what else has come in this turn.
+    // Yield, so that renewals from the same input join the batch.
     await Promise.resolve();
     while (this.#renewals.length > 0) {
       const asked = this.#renewals;
@@ -124,7 +127,8 @@ export class LeaseKeeper {
     const { role, term, leaderId } = backend.raft;
     if (leaderId !== undefined && term !== this.#term) {
       this.#term = term;
-      // What it proposed when it led before may be lost, and has no answer for long.
+      // An expiry that this member proposed in an earlier term may be lost, and would take long to
+      // time out.
       this.#isEnding = false;
       this.#giveTime(role === 'leader');
     }
@@ -136,14 +140,18 @@ export class LeaseKeeper {
     const done = (): void => {
       this.#isEnding = false;
     };
-    // Leases whose end came to nothing are found again.
+    // If the proposal fails, the next check finds the same leases again.
     this.#member.propose(commandType.leaseExpire, over).then(done, done);
   }
 
-  /** Clients are to find a new leader before it ends their leases. All members tell how much time is left. */
+  /**
+   * Extends the leases after a leader change, so that clients can find the new leader before it
+   * expires them. With etcd's failover, all members do this, because all of them report remaining
+   * TTLs.
+   */
   #giveTime(isLeader: boolean): void {
     const { backend, machine } = this.#member;
-    // As in etcd, whose members do not hear of renewals. (etcd 3.5, lease/lessor.go, Promote)
+    // As in etcd, where followers do not see renewals (3.5, `Promote` in lease/lessor.go).
     if (backend.failover === 'etcd') {
       const now = this.#clock.wallTime();
       const agoMs = Math.max(0, now - (backend.selfStats().leaderSince ?? now));
@@ -152,7 +160,7 @@ export class LeaseKeeper {
   }
 }
 
-/** Throws for a failure that is not the leader's. */
+/** Throws unless the failure is caused by the leader, and so is worth a retry. */
 function refuseOthers({ failure, message }: Failed): void {
   if (!ofLeader.includes(failure)) throw raftRefusal(failure, message);
 }

@@ -1,4 +1,4 @@
-// The calls of the Maintenance service. Most of them are for root.
+// The Maintenance service. Most of its calls require root.
 import type { AlarmMember } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import { storageVersion, v3ServerVersion } from '../../../config/version.js';
@@ -10,7 +10,7 @@ import { idOf } from './v3-member.js';
 import type { V3Member } from './v3-member.js';
 
 const downgradeAction = { cancel: 2 } as const;
-/** As in the answer to a request for an older one. */
+/** The major and minor version, as reported in a Downgrade response. */
 const clusterVersion = v3ServerVersion.replace(/\.\d+$/, '');
 
 export function maintenanceCalls(member: V3Member) {
@@ -36,7 +36,7 @@ export function maintenanceCalls(member: V3Member) {
         isLearner: backend.isLearner,
         storageVersion,
         dbSizeQuota: Number.isFinite(limits.storeBytes) ? limits.storeBytes : -1,
-        // There is never one.
+        // A downgrade is never in progress.
         downgradeInfo: { enabled: false, targetVersion: '' },
       };
     },
@@ -56,7 +56,7 @@ export function maintenanceCalls(member: V3Member) {
       if (found.ok) times.hashesOfRevisions.add(times.now() - beganAt);
       return member.answer(found);
     },
-    /** Covers everything that there is now. */
+    /** Hashes the store up to the current revision. */
     async hash(_request, _bytes, caller) {
       callers.demandRoot(caller);
       const beganAt = times.now();
@@ -65,10 +65,10 @@ export function maintenanceCalls(member: V3Member) {
       const { header, hash } = member.answer(found);
       return { header, hash };
     },
-    /** No older version can read the data, so there is none to go back to. */
+    /** No older version can read the data, so every downgrade is rejected. */
     downgrade({ action, version }, _bytes, caller) {
       callers.demandRoot(caller);
-      // etcd does not tell that there was none, either.
+      // Like etcd, report success even though there is no downgrade to cancel.
       if (action === downgradeAction.cancel) {
         return { header: member.header(store.revision), version: clusterVersion };
       }
@@ -101,7 +101,7 @@ export function maintenanceCalls(member: V3Member) {
   } satisfies UnaryCalls;
 }
 
-/** In etcd's words, blank included. */
+/** Uses etcd's format, including the trailing space. */
 function textOf({ memberId, alarm }: AlarmMember): string {
   return `memberID:${memberId} alarm:${alarm === alarmKind.noSpace ? 'NOSPACE' : 'CORRUPT'} `;
 }

@@ -1,4 +1,4 @@
-// How calls of the v3 API are refused: etcd's code and text for each cause.
+// Creates the gRPC errors of the v3 API, with etcd's code and message for each failure.
 import { failures } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { RequestFailure } from '../../../member/backend.js';
@@ -10,24 +10,24 @@ export function refusal(cause: Cause): GrpcError {
   return new GrpcError(code, message);
 }
 
-/** Throws unless a check found nothing. */
+/** Throws the error that a check returned, if there is one. */
 export function refuse(cause: Cause | undefined): void {
   if (cause !== undefined) throw refusal(cause);
 }
 
-/** The error as Go's library writes it: clients of watches compare that. */
+/** Formats an error like grpc-go, because watch clients compare this string. */
 export function textInGo({ code, message }: GrpcError): string {
   return `rpc error: code = ${namesInGo.get(code) ?? 'Unknown'} desc = ${message}`;
 }
 
-/** The codes with which a watch can be refused. */
+/** Only the codes with which a watch can be rejected. */
 const namesInGo: ReadonlyMap<number, string> = new Map([
   [grpcStatus.invalidArgument, 'InvalidArgument'],
   [grpcStatus.permissionDenied, 'PermissionDenied'],
   [grpcStatus.unauthenticated, 'Unauthenticated'],
 ]);
 
-/** The error for a client whose request came to nothing in Raft. */
+/** Converts a Raft request failure to the error that the client sees. */
 export function raftRefusal(failure: RequestFailure, why?: string): GrpcError {
   const error = refusal(raftCauses[failure]);
   return why === undefined ? error : new GrpcError(error.code, `${error.message}: ${why}`);

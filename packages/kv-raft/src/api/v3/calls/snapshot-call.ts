@@ -1,4 +1,4 @@
-// Sends the store as a database of etcd, which `etcdctl snapshot restore` takes.
+// Streams the store as an etcd database file, which `etcdctl snapshot restore` accepts.
 import type { SnapshotResponse } from '@corral/etcd3';
 import { storageVersion } from '../../../config/version.js';
 import type { Client, OpenStream } from './calls.js';
@@ -23,7 +23,7 @@ export class SnapshotStream implements OpenStream<object> {
     this.#begin().catch((error: unknown) => this.#client.fail(error));
   }
 
-  /** Sends until the client takes no more. */
+  /** Sends chunks until the client applies backpressure. */
   goOn(): void {
     while (!this.#isOver && this.#chunks !== undefined) {
       const next = this.#chunks.next();

@@ -1,5 +1,5 @@
-// Refuses what takes space when there is none left, before it is proposed: then nothing is refused that was
-// stored. The alarm stays until somebody ends it.
+// Enforces the storage quota before a request is proposed, so that a rejected write is never
+// stored. The NOSPACE alarm stays active until it is disarmed.
 import { rpcs } from '@corral/etcd3';
 import type { PutRequest, RequestOp, TxnRequest } from '@corral/mvcc';
 import { alarmAction, alarmKind } from '../machine/alarms.js';
@@ -7,16 +7,16 @@ import { commandType } from '../machine/commands.js';
 import { refusal } from './refusals.js';
 import type { V3Member } from './v3-member.js';
 
-/** The bytes that etcd reckons for a key beside its bytes, and for a lease. */
+/** etcd's estimates for the overhead of a key and the size of a lease. */
 const keyBytes = 256;
 export const leaseBytes = 64;
 
-/** For each request that would change something: while the data of members differ, none may. */
+/** Rejects all changes while the CORRUPT alarm, which means that the members' data differs, is active. */
 export function demandSoundData({ machine: { alarms } }: V3Member): void {
   if (alarms.all.length > 0 && alarms.has(alarmKind.corrupt)) throw refusal('corruptCluster');
 }
 
-/** `bytes`: what a request will take; 0: it takes nothing and needs no space. */
+/** `bytes` is the space that the request needs. With 0, the quota is not checked. */
 export function demandSpace(member: V3Member, bytes: number): void {
   const { alarms } = member.machine;
   demandSoundData(member);
@@ -24,7 +24,7 @@ export function demandSpace(member: V3Member, bytes: number): void {
   if (alarms.all.length > 0 && alarms.has(alarmKind.noSpace)) throw refusal('noSpace');
   if (member.databaseBytes + bytes < member.limits.storeBytes) return;
   const alarm = { memberId: member.id, alarm: alarmKind.noSpace, action: alarmAction.activate };
-  // Where that fails, the next request that finds no space raises it.
+  // If the proposal fails, the next request over the quota raises the alarm again.
   member.propose(commandType.alarm, rpcs.alarm.request.encode(alarm)).catch(() => undefined);
   throw refusal('noSpace');
 }
@@ -33,7 +33,7 @@ export function bytesOfPut({ key, value }: PutRequest): number {
   return keyBytes + key.length + value.length;
 }
 
-/** Those of the dearer branch. */
+/** The size of the larger branch. */
 export function bytesOfTxn({ success, failure }: TxnRequest): number {
   return Math.max(bytesOfBranch(success), bytesOfBranch(failure));
 }

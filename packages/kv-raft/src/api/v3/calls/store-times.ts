@@ -1,4 +1,4 @@
-// How long the store takes for what it is asked, and what took too long, under etcd's names.
+// Latency metrics for store operations, and a count of slow ones, under etcd's metric names.
 import { Counter, Durations, doublingBounds } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { LeaseGrantResponse, Result } from '@corral/mvcc';
@@ -12,10 +12,10 @@ const ofHashes = doublingBounds(0.01, 15);
 const ofDefragmentation = doublingBounds(0.1, 13);
 /** 10 ms to 655 s. */
 const ofSnapshots = doublingBounds(0.01, 17);
-/** Of leases: 1 s to three months. */
+/** 1 s to three months. */
 const ofLives = doublingBounds(1, 24);
 
-/** Where etcd's word for a command is another one than ours. */
+/** The commands that etcd names differently. */
 const otherNames: Readonly<Record<string, string>> = {
   compact: 'Compaction',
   leaseExpire: 'LeaseRevoke',
@@ -23,7 +23,7 @@ const otherNames: Readonly<Record<string, string>> = {
 
 type Operation = { readonly name: string; readonly done: string; readonly failed: string };
 
-/** By type of command. Labels are made once, since each command needs them. */
+/** Keyed by command type. The labels are precomputed, because every command needs them. */
 const operations: ReadonlyMap<number, Operation> = new Map(
   Object.entries(commandType).map(([ours, type]) => {
     const isOfAuth = ours.startsWith('user') || ours.startsWith('role');
@@ -44,14 +44,14 @@ export class StoreTimes {
     ofDefragmentation,
     'etcd_disk_backend_defrag_duration_seconds',
   ).fromZero();
-  /** How many are under way. */
+  /** The number of defragmentations in progress. */
   defragmenting = 0;
-  /** From the request to the last byte. */
+  /** Measured from the request to the last byte sent. */
   readonly snapshots = new Durations(
     ofSnapshots,
     'etcd_disk_backend_snapshot_duration_seconds',
   ).fromZero();
-  /** Hears of what took longer than it should. */
+  /** Called for each operation that exceeds the slow threshold. */
   onSlow: ((operation: string, tookMs: number) => void) | undefined;
   readonly #applies = new Durations(ofWork, 'etcd_server_apply_duration_seconds');
   readonly #ranges = new Durations(ofWork, 'etcd_server_range_duration_seconds');
@@ -60,7 +60,7 @@ export class StoreTimes {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #slowMs: number;
 
-  /** What takes longer than `slowMs` is slow. */
+  /** Operations that take longer than `slowMs` count as slow. */
   constructor(clock: Pick<Clock, 'now'>, slowMs: number) {
     this.#clock = clock;
     this.#slowMs = slowMs;
@@ -83,14 +83,13 @@ export class StoreTimes {
     }
   }
 
-  /** Keys were read, or could not be. A client also waits before the reading begins. */
+  /** The histogram covers only the read itself, but the slow check also includes the client's wait before it. */
   ranged(isDone: boolean, askedAt: number, beganAt: number): void {
     const now = this.#clock.now();
     this.#ranges.add(now - beganAt, isDone ? 'success="true"' : 'success="false"');
     if (now - askedAt > this.#slowMs) this.#tellSlow('read-only range', now - askedAt);
   }
 
-  /** A transaction has read keys. */
   transacted(beganAt: number): void {
     const tookMs = this.#clock.now() - beganAt;
     if (tookMs > this.#slowMs) this.#tellSlow('read-only txn', tookMs);
@@ -115,7 +114,7 @@ export class StoreTimes {
   }
 }
 
-/** One line a second at most: where one request is slow, many are. */
+/** Logs at most one line per second, because slow requests come in bursts. */
 export function logOfSlow(
   logger: Pick<Logger, 'warn'>,
   clock: Pick<Clock, 'now'>,

@@ -1,4 +1,4 @@
-// The member as the calls of the v3 API see it: its machine, the way into the log, and true headers.
+// The member as v3 calls use it: its state machine, proposals, read barriers and response headers.
 import type { ResponseHeader } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
 import type { Result } from '@corral/mvcc';
@@ -16,15 +16,18 @@ import { raftRefusal, refusal } from './refusals.js';
 import type { Cause } from './refusals.js';
 import type { V3Machine } from '../machine/v3-machine.js';
 
-/** That of an empty database of etcd: clients expect more than nothing. */
+/** The size of an empty etcd database. Clients expect a nonzero size. */
 const emptyDatabaseBytes = 20_480;
 const retryMs = 50;
-/** About as long as a request waits for a leader. */
+/**
+ * How long to retry while members are not known to support v3. It is about as long as a request
+ * waits for a leader.
+ */
 const patienceMs = 5_000;
 
 type Answered = { readonly header: { readonly revision: number } | undefined };
 type WithHeader<Response> = Omit<Response, 'header'> & { readonly header: ResponseHeader };
-/** A value that is there at once where it can be. */
+/** A response, which is wrapped in a promise only if it is not available at once. */
 export type Answer<Response> = WithHeader<Response> | Promise<WithHeader<Response>>;
 
 export class V3Member {
@@ -63,7 +66,7 @@ export class V3Member {
     this.callers = new Callers(machine.auth, machine.tokens, log, webTokens);
   }
 
-  /** As a database of etcd would be: it keeps the space that compactions free until it is defragmented. */
+  /** Mimics an etcd database, which keeps the space that compaction frees until it is defragmented. */
   get databaseBytes(): number {
     return emptyDatabaseBytes + this.machine.heldBytes;
   }
@@ -72,7 +75,7 @@ export class V3Member {
     return emptyDatabaseBytes + this.machine.store.bytes;
   }
 
-  /** Proposes a command of a client and gives its answer, once it was applied here. */
+  /** Proposes a client's command, and resolves to its response once this member has applied it. */
   async write<Response extends Answered>(
     type: number,
     bytes: Uint8Array,
@@ -85,27 +88,30 @@ export class V3Member {
     return this.answer((await this.#replicate(sent)) as Result<Response, Cause>);
   }
 
-  /** Proposes what only root may do. It names its sender even where this member knows no users yet. */
+  /**
+   * Proposes a command that requires root. It always carries its sender, even if auth is not yet
+   * enabled on this member.
+   */
   async manage<Response>(type: number, bytes: Uint8Array, caller: Caller): Promise<Response> {
     if (bytes.length > this.limits.requestBytes) throw refusal('requestTooLarge');
     const command = asked(this.callers.askerOf(caller), { type, bytes });
     return this.propose(command.type, command.bytes);
   }
 
-  /** Proposes a command of the member itself. */
+  /** Proposes a command on behalf of the member itself. */
   async propose<Response>(type: number, bytes: Uint8Array): Promise<Response> {
     const result = (await this.#replicate({ type, bytes })) as Result<Response, Cause>;
     if (!result.ok) throw refusal(result.error);
     return result.response;
   }
 
-  /** Resolves when all that was acknowledged before the call is in the store. */
+  /** A read barrier. Resolves once the store reflects every write that was acknowledged before the call. */
   async catchUp(): Promise<void> {
     const outcome = await this.backend.readBarrierV3();
     if (!outcome.ok) throw raftRefusal(outcome.failure);
   }
 
-  /** The store's answer as this member gives it. */
+  /** Adds this member's header to a store result, or throws its error. */
   answer<Response extends Answered>(result: Result<Response, Cause>): WithHeader<Response> {
     if (!result.ok) throw refusal(result.error);
     const { response } = result;
@@ -117,16 +123,16 @@ export class V3Member {
     return { clusterId: this.#clusterId, memberId: this.id, revision, raftTerm: term };
   }
 
-  /** Lets others have their turn. */
+  /** Yields to the event loop. */
   pause(): Promise<void> {
     return this.#clock.sleep(0);
   }
 
   async #replicate({ type, bytes }: V3Command): Promise<unknown> {
-    // Bytes that are proposed again have to outlive the call that brought them.
+    // Copy the bytes, because a retry happens after the caller has reused its buffer.
     const kept = Buffer.from(bytes);
     let outcome = await this.backend.writeV3({ type, bytes: kept });
-    // While a cluster starts, members have yet to tell what they understand.
+    // While a cluster is starting, members have not all published their capabilities yet.
     for (let waited = 0; isTooEarly(outcome) && waited < patienceMs; waited += retryMs) {
       await this.#clock.sleep(retryMs);
       outcome = await this.backend.writeV3({ type, bytes: kept });
@@ -140,7 +146,7 @@ function isTooEarly(outcome: ProposalOutcome): boolean {
   return !outcome.ok && outcome.failure === 'E_V3_MEMBERS';
 }
 
-/** Ids are hex elsewhere. */
+/** Converts an ID from hex, which the rest of the member uses, to v3's numeric form. */
 export function idOf(hex: string): bigint {
   return BigInt(`0x${hex}`);
 }

@@ -1,4 +1,4 @@
-// Calls that wait for news from a member, and have to hear when there will be none.
+// Tracks the calls that wait for events, so that they can be failed when no more events will come.
 import type { GrpcError } from '@corral/grpc';
 
 type Waiter = { fail(error: GrpcError): void };
@@ -7,15 +7,15 @@ export class Waiters {
   readonly #all = new Set<Waiter>();
   #end: GrpcError | undefined;
 
-  /** Gives what ends the wait. */
+  /** Returns a function that unregisters the waiter. */
   join(waiter: Waiter): () => void {
     this.#all.add(waiter);
-    // Clients that lose a stream open it again at once, also while this member stops.
+    // Clients reopen a lost stream at once, even while this member is stopping.
     if (this.#end !== undefined) queueMicrotask(() => this.#fail(waiter));
     return () => this.#all.delete(waiter);
   }
 
-  /** Later ones may wait again. */
+  /** Fails the current waiters only. Use `end` to fail future ones as well. */
   fail(error: GrpcError): void {
     for (const waiter of this.#all) waiter.fail(error);
   }

@@ -1,5 +1,5 @@
-// A stream of watches. Each message waits for its reader: a stream that takes no more has its watchers
-// paused, and they read on from the log when it goes on, so that slow readers cost no memory.
+// One Watch stream, which multiplexes many watches. Under backpressure its watchers are paused, and
+// they later catch up from the history, so a slow client costs no memory.
 import type { WatchCreateRequest, WatchRequest, WatchResponse } from '@corral/etcd3';
 import { GrpcError } from '@corral/grpc';
 import { checkWatch } from '@corral/mvcc';
@@ -10,18 +10,18 @@ import { refusal, refuse, textInGo } from './refusals.js';
 import { whenDone } from '../machine/scheduler.js';
 import type { V3Member } from './v3-member.js';
 
-/** Bytes of history in one response, about: a millisecond or two of work. */
+/** The approximate size of history in one response, which takes 1 to 2 ms to read. */
 const partBytes = 256 * 1024;
-/** The id in answers that are about no watch. */
+/** The watch ID of responses that do not belong to a particular watch. */
 const noWatch = -1;
 
 type Watch = {
   readonly id: number;
   readonly request: WatchCreateRequest;
   readonly watcher: Watcher;
-  /** It had no event since the last time that somebody looked. */
+  /** True if the watch has had no event since the last progress interval. */
   isQuiet: boolean;
-  /** It reads on from the log, a part a turn. */
+  /** True while the watch is reading from the history, one step per event-loop iteration. */
   isReading: boolean;
 };
 
@@ -34,10 +34,10 @@ export class WatchStream implements OpenStream<WatchRequest> {
   readonly #onClosed: () => void;
   readonly #watches = new Map<number, Watch>();
   #nextId = 0;
-  /** Responses that wait until the client takes more. */
+  /** Responses that wait for the client to accept more. */
   #waiting: Iterator<Response>[] = [];
   #isBlocked = false;
-  /** Events that are among them. */
+  /** The number of events in `#queue`. */
   #pendingEvents = 0;
 
   constructor(
@@ -85,7 +85,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
     this.closed();
   }
 
-  /** Tells watches that asked for it how far they are, unless they had an event since the last time. */
+  /** Sends a progress notification to each watch that requested them and has had no event since the last call. */
   tellQuiet(): void {
     for (const watch of this.#watches.values()) {
       const isUpToDate = !watch.watcher.isBehind && !this.#isBlocked && this.#hasBegun(watch);
@@ -107,7 +107,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
     this.#send({ watchId: id, created: true });
     const watcher = this.#member.machine.store.watch(request, {
       onEvents: (events, revision) => this.#sendEvents(watch, events, revision),
-      // Within a write, which is not to wait for all who read on.
+      // This is called during a write, which must not wait for watchers to catch up.
       onBehind: () => this.#readLater(watch),
     });
     const watch: Watch = { id, request, watcher, isQuiet: true, isReading: false };
@@ -120,7 +120,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
     if (request.startRevision < 0) return refusal('compacted').message;
     const { callers, machine } = this.#member;
     try {
-      // Without a key, a watch begins with the first one that there can be.
+      // An empty key means the smallest possible key.
       const keys = request.key === '' ? { ...request, key: '\0' } : request;
       refuse(machine.access.refusalOfRange(callers.askerOf(this.#caller), keys));
     } catch (error) {
@@ -130,13 +130,13 @@ export class WatchStream implements OpenStream<WatchRequest> {
     return checkWatch(request) === undefined ? undefined : refusal('emptyRange').message;
   }
 
-  /** Undefined: it is taken. */
+  /** Returns undefined if the requested ID is in use or reserved. */
   #idFor(wanted: number): number | undefined {
     if (wanted === 0) return this.#newId();
     return wanted === noWatch || this.#watches.has(wanted) ? undefined : wanted;
   }
 
-  /** None is given twice. */
+  /** Generated IDs are never reused. */
   #newId(): number {
     while (this.#watches.has(this.#nextId)) this.#nextId += 1;
     this.#nextId += 1;
@@ -151,7 +151,10 @@ export class WatchStream implements OpenStream<WatchRequest> {
     this.#send({ watchId: id, canceled: true });
   }
 
-  /** It promises that all up to its revision was sent before: so only when that is so. */
+  /**
+   * A progress response promises that all events up to its revision have been sent, so send it only
+   * if that holds for every watch.
+   */
   #tellProgress(): void {
     const { revision } = this.#member.machine.store;
     const isUpToDate = (watch: Watch): boolean =>
@@ -164,14 +167,14 @@ export class WatchStream implements OpenStream<WatchRequest> {
   }
 
   /**
-   * Before its first revision is there, a note would take back what another member has told its client: that all
-   * before that revision was sent.
+   * Until the store reaches the watch's start revision, a progress notification would move the
+   * client backward: another member has already sent it everything before that revision.
    */
   #hasBegun({ request }: Watch): boolean {
     return this.#member.machine.store.revision >= request.startRevision;
   }
 
-  /** Sends what a watch has yet to read from the log, until it is live or the client takes no more. */
+  /** Sends a watch's missed events from the history, until it has caught up or the client applies backpressure. */
   #readOn(watch: Watch): void {
     const { watcher } = watch;
     if (watch.isReading || this.#isBlocked || !watcher.isBehind) return;
@@ -180,7 +183,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
     const took = whenDone(reading, (news) => {
       watch.isReading = false;
       this.#take(watch, news);
-      // While others had their turn, the stream may have filled up.
+      // The stream may have become blocked while the read was yielding.
       if (this.#isBlocked) watcher.pause();
       else if (watcher.isBehind) this.#readLater(watch);
     });
@@ -192,7 +195,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
   }
 
   #take(watch: Watch, reading: WatchReading): void {
-    // It may have been cancelled while others had their turn.
+    // The watch may have been canceled while the read was yielding.
     if (this.#watches.get(watch.id) !== watch) return;
     if (reading.kind === 'compacted') {
       this.#watches.delete(watch.id);
@@ -226,7 +229,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
     else this.#put(response);
   }
 
-  /** Fragments are made when the client takes them. */
+  /** Fragments are created lazily, as the client accepts them. */
   #sendWaiting(): void {
     while (!this.#isBlocked && this.#waiting.length > 0) {
       const next = this.#waiting[0]?.next();
@@ -245,12 +248,12 @@ export class WatchStream implements OpenStream<WatchRequest> {
   }
 }
 
-/** As in etcd: its greatest request and 512 KiB. Some clients refuse larger messages. */
+/** As in etcd, the maximum request size plus 512 KiB. Some clients reject larger messages. */
 const fragmentBytesMax = 2 * 1024 * 1024;
-/** Numbers and tags of an event, at the most. */
+/** An upper bound for the numeric fields and tags of an event. */
 const eventBytes = 100;
 
-/** The events in responses below the limit, as far as single events allow. */
+/** Splits events into responses below `fragmentBytesMax`. A single larger event is sent on its own. */
 function* fragmentsOf(response: Response, events: readonly Event[]): Generator<Response> {
   let begin = 0;
   while (begin < events.length) {

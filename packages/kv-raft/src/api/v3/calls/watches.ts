@@ -1,5 +1,6 @@
-// All streams of watches of a member, and others that wait for news: they end when it stops. With the failover
-// `quick` they end also when it has had no leader for long, so that clients go on at another member.
+// Tracks a member's Watch streams and other calls that wait for events, which end when the member
+// stops. With quick failover, they also end after a long time without a leader, so that clients
+// move to another member.
 import type { WatchResponse } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
 import type { Clock } from '@corral/kit';
@@ -13,9 +14,9 @@ import { WatchStream } from './watch-call.js';
 export type WatchFigures = {
   readonly streams: number;
   readonly watchers: number;
-  /** They have yet to read on from the history. */
+  /** Watchers that are still catching up from the history. */
   readonly slowWatchers: number;
-  /** Those that wait until a client takes more. */
+  /** Events that are queued because of backpressure. */
   readonly pendingEvents: number;
 };
 
@@ -57,14 +58,14 @@ export class Watches {
     };
   }
 
-  /** Somebody else who waits for news; gives what ends that. */
+  /** Registers another call that waits for events. Returns a function that unregisters it. */
   join(waiting: Parameters<Waiters['join']>[0]): () => void {
     return this.#waiters.join(waiting);
   }
 
   close(): void {
     for (const timer of this.#timers) timer.cancel();
-    // With etcd's failover they lose their connections, and hear nothing.
+    // With etcd's failover, clients just lose their connections and get no error.
     const { failover } = this.#member.backend;
     if (failover === 'quick') this.#waiters.end(refusal('serverStopped'));
   }
@@ -75,9 +76,9 @@ export class Watches {
 
   #lookForLeader(): void {
     const { backend } = this.#member;
-    // With etcd they stay silent, unless they asked for a leader. (leader-demand.ts)
+    // In etcd, watches stay silent unless they require a leader, which `LeaderMonitor` handles.
     if (backend.failover === 'etcd') return;
-    // Clients of Go give all up for "no leader", and go on elsewhere for any other text.
+    // Go clients give up on "no leader", but move to another member on any other message.
     if (backend.raft.leaderlessMs > this.#leaderlessMs && backend.members().length > 1) {
       this.#waiters.fail(new GrpcError(grpcStatus.unavailable, 'etcdserver: lost the leader'));
     }

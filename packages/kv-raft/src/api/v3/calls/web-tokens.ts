@@ -1,5 +1,5 @@
-// JSON Web Tokens, as etcd writes them: each member that has the key takes them, and no member remembers them.
-// (RFC 7519; etcd, auth/jwt.go)
+// JSON Web Tokens in etcd's format (RFC 7519; etcd's auth/jwt.go). They are stateless: any member
+// that has the key accepts them.
 import {
   constants,
   createHmac,
@@ -19,7 +19,7 @@ import type { WebTokenOptions } from '../../../config/auth-token.js';
 export class WebTokenError extends CodedError<'E_AUTH_TOKEN_KEY'> {}
 
 type Signer = {
-  /** Undefined: there is no key to sign with. */
+  /** Undefined if there is no private key. */
   readonly sign: ((text: string) => Buffer) | undefined;
   readonly isSigned: (text: string, signature: Buffer) => boolean;
 };
@@ -30,7 +30,7 @@ export class WebTokens {
   readonly #head: string;
   readonly #signer: Signer;
 
-  /** Reads the keys. Throws WebTokenError. */
+  /** Reads the key files. Throws `WebTokenError` if they are unusable. */
   constructor(options: WebTokenOptions, clock: Clock) {
     this.#clock = clock;
     this.#ttlMs = options.ttlMs;
@@ -38,7 +38,7 @@ export class WebTokens {
     this.#signer = signerOf(options);
   }
 
-  /** Throws a GrpcError where the key can only check tokens. */
+  /** Throws a `GrpcError` if only a public key is configured. */
   issue({ name, revision }: Asker): string {
     if (this.#signer.sign === undefined) {
       const why = 'auth: token signing attempted with verify-only key';
@@ -49,7 +49,7 @@ export class WebTokens {
     return `${text}.${this.#signer.sign(text).toString('base64url')}`;
   }
 
-  /** The user, and the revision of users and roles at which they logged in. */
+  /** Verifies a token. Returns its user and the auth revision at login, or undefined if the token is invalid. */
   read(token: string): Asker | undefined {
     const [head = '', claims = '', signature, ...rest] = token.split('.');
     if (signature === undefined || rest.length > 0) return undefined;
@@ -99,7 +99,7 @@ function signerOf(options: WebTokenOptions): Signer {
   if (told && !told.equals(open)) throw unfit('auth: public and private keys do not match');
   refuseOtherKind(signMethod, open);
   if (signMethod === 'EdDSA') {
-    // It hashes by itself.
+    // Ed25519 has a built-in hash, so no algorithm is passed.
     return {
       sign: own ? (text) => sign(null, Buffer.from(text), own) : undefined,
       isSigned: (text, signature) => verify(null, Buffer.from(text), open, signature),

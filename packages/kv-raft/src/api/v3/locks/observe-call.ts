@@ -1,5 +1,5 @@
-// Tells a client who leads in an election, and each change of that. Changes that come too quickly for the
-// client are left out, but for the last one.
+// Streams the leader of an election and each change of it. If the client is too slow, intermediate
+// changes are skipped, but the latest is always sent.
 import type { LeaderResponse } from '@corral/etcd3';
 import type { Watcher } from '@corral/mvcc';
 import type { Caller } from '../calls/callers.js';
@@ -15,7 +15,7 @@ export class ObserveStream implements OpenStream<{ readonly name: string }> {
   readonly #leave: () => void;
   #name = '';
   #watcher: Watcher | undefined;
-  /** The revision of what the client was told last. */
+  /** The `modRevision` of the leader key that was last sent. */
   #told = 0;
   #isBlocked = false;
   #isClosed = false;
@@ -52,7 +52,10 @@ export class ObserveStream implements OpenStream<{ readonly name: string }> {
     this.#watch();
   }
 
-  /** Begins anew when a snapshot has come: what counts is what there is now. */
+  /**
+   * Also restarts the watch after a snapshot was installed. Only the current state matters, so
+   * there is no need to catch up.
+   */
   #watch(): void {
     this.#watcher?.close();
     this.#watcher = this.#parts.member.machine.store.watch(

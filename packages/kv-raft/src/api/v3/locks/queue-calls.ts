@@ -1,4 +1,4 @@
-// The calls of the services Lock and Election. The first in the queue holds the lock, or leads.
+// The Lock and Election services. The first client in a queue holds the lock or is the leader.
 import { rpcs } from '@corral/etcd3';
 import type { LeaderKey } from '@corral/etcd3';
 import { GrpcError, grpcStatus } from '@corral/grpc';
@@ -27,7 +27,7 @@ export function lockCalls({ member, kv }: QueueParts, queue: Queue) {
 }
 
 export function electionCalls({ kv }: QueueParts, queue: Queue) {
-  /** Only while it leads, or waits for that. */
+  /** Sets the value only if the candidate's key still exists, whether it leads or is waiting. */
   const proclaim = async ({ key, rev, lease }: LeaderKey, value: string, caller: Caller) => {
     const requestPut = { key, value, lease, prevKv: false, ignoreValue: false, ignoreLease: false };
     const request = { compare: [isStill(key, rev)], success: [{ requestPut }], failure: [] };
@@ -66,8 +66,9 @@ export function electionCalls({ kv }: QueueParts, queue: Queue) {
 const keptCodes: ReadonlySet<number> = new Set([grpcStatus.cancelled, grpcStatus.unavailable]);
 
 /**
- * etcd serves these calls by its library for clients, whose errors lose their codes on the way. Those that tell a
- * client to come again, or that it went away, stay as they are.
+ * Replaces error codes with Unknown, because etcd implements these calls with its client library,
+ * whose errors lose their codes. Canceled and Unavailable, which tells a client to retry, are
+ * preserved.
  */
 function withoutCodes<Wrapped extends UnaryCalls>(calls: Wrapped): Wrapped {
   const wrapped = Object.entries(calls).map(([name, call]) => {
@@ -87,7 +88,7 @@ function withoutCodes<Wrapped extends UnaryCalls>(calls: Wrapped): Wrapped {
 
 const noLeaderKey = '"leader" field must be provided';
 
-/** etcd gives these without a code of their own. */
+/** etcd returns these errors with the code Unknown. */
 function failure(message: string): GrpcError {
   return new GrpcError(grpcStatus.unknown, message);
 }

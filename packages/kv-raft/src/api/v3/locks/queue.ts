@@ -1,5 +1,6 @@
-// Clients in a queue, for a lock or to lead: each has a key below a name, and the oldest key is the first.
-// The keys are those of etcd's library for clients, so both wait in one queue.
+// The wait queue behind locks and elections. Each client has a key under the queue's name, and the
+// oldest key is first. The keys match those of etcd's client library, so both kinds of clients
+// share one queue.
 import { rpcs } from '@corral/etcd3';
 import type { KeyValue, TxnRequest } from '@corral/mvcc';
 import type { Caller } from '../calls/callers.js';
@@ -9,7 +10,7 @@ import { refusal } from '../calls/refusals.js';
 import type { V3Member } from '../calls/v3-member.js';
 import type { Watches } from '../calls/watches.js';
 
-/** Applies to the lease that a client gets when it brings none. */
+/** The TTL of the lease that is granted to a client that provides none. */
 const leaseSeconds = 60;
 const noBytes = new Uint8Array(0);
 
@@ -30,12 +31,12 @@ export class Queue {
   }
 
   /**
-   * The client's place, which it may have had before: then the key has the value of then. The queue is read
-   * with it, so that nobody gets a place who may not see whose turn it is.
+   * Adds the client to the queue. If it already has an entry, that entry keeps its value. The same
+   * transaction reads the queue, so that a client without read permission cannot enter it.
    */
   async enter(name: string, asked: bigint, value: string, caller: Caller) {
     const lease = asked === 0n ? await this.#newLease(caller) : asked;
-    // As Go writes numbers in hex: a negative one with its sign.
+    // Like Go, format a negative ID as hex with a minus sign.
     const key = `${name}/${lease.toString(16)}`;
     const first = { requestRange: oldest(name) };
     const txn = await this.txn(
@@ -48,14 +49,15 @@ export class Queue {
     );
     const [before, leader] = txn.responses.map(({ responseRange }) => responseRange?.kvs[0]);
     const rev = before?.createRevision ?? txn.header.revision;
-    // It is this place's turn already: a client that gives up this call does not give up that.
+    // The client already holds the lock, and canceling this call must not release it.
     const isHeld = before !== undefined && leader?.key === key;
     return { place: { key, rev, lease }, before, isHeld, header: txn.header };
   }
 
   /**
-   * Resolves when nobody is before this place any more. False: the place itself is gone. It is given up when
-   * the client no longer waits; it stays when this member ends, for the client to come again to another one.
+   * Waits until the entry is first in the queue. Resolves to false if the entry was deleted. If the
+   * client cancels, the entry is removed. If this member stops, the entry stays, so that the client
+   * can retry on another member.
    */
   async wait(name: string, place: Place, client: WaitingClient): Promise<boolean> {
     const last = { sortOrder: orders.descend, maxCreateRevision: place.rev - 1 };
@@ -64,14 +66,14 @@ export class Queue {
       if (before === undefined) break;
       await this.#change([before.key, place.key], client);
     }
-    // The lease may have ended where this member does not know it yet.
+    // The lease may have expired without this member having applied that yet.
     if (!client.isGone) await this.#parts.member.catchUp();
     if (!client.isGone) return this.#isThere(place);
     await this.leave(place, client.caller);
     throw refusal('requestCanceled');
   }
 
-  /** Gives a place up, if it is still the same. */
+  /** Deletes an entry, unless its key has been re-created since. */
   leave({ key, rev }: Place, caller: Caller) {
     const request = {
       compare: [isStill(key, rev)],
@@ -94,7 +96,7 @@ export class Queue {
     return result.ok ? result.response.kvs[0] : undefined;
   }
 
-  /** Resolves when one of these keys changes, or the client goes away. */
+  /** Resolves when one of the keys changes or the client cancels. */
   #change(keys: readonly string[], client: WaitingClient): Promise<void> {
     const { member, watches } = this.#parts;
     return new Promise<void>((resolve, reject) => {
@@ -150,12 +152,12 @@ const equal = {
   lease: 0n,
 };
 
-/** All places below a name: '0' is the character behind '/'. */
+/** The key range of a queue's entries. '0' is the character after '/'. */
 export function rangeOf(name: string): { readonly key: string; readonly rangeEnd: string } {
   return { key: `${name}/`, rangeEnd: `${name}0` };
 }
 
-/** A request for the first one in a queue. */
+/** A range request for the first entry of a queue. */
 export function oldest(name: string) {
   const sort = { sortOrder: orders.ascend, sortTarget: 2, limit: 1 };
   return { ...plainRange, ...rangeOf(name), ...sort };
@@ -165,7 +167,7 @@ export function isStill(key: string, rev: number) {
   return { ...equal, target: targets.create, key, createRevision: rev };
 }
 
-/** A client that waits for its turn, and may go away at any moment from its request on. */
+/** Tracks whether a queued client has canceled, which can happen at any time after its request arrives. */
 export class WaitingClient {
   readonly caller: Caller;
   #isGone = false;
@@ -183,7 +185,7 @@ export class WaitingClient {
     return this.#isGone;
   }
 
-  /** One at a time hears of it; undefined: nobody. */
+  /** Replaces the single cancellation listener. Undefined removes it. */
   set onGone(tell: (() => void) | undefined) {
     this.#onGone = tell;
   }

@@ -1,14 +1,14 @@
-// The alarms of members, which the log keeps equal on all of them.
+// The alarms of the cluster's members, which are replicated through the log.
 import type { AlarmMember, AlarmRequest } from '@corral/etcd3';
 import { rpcs } from '@corral/etcd3';
 
 const { response: alarmResponse } = rpcs.alarm;
 
 export const alarmAction = { get: 0, activate: 1, deactivate: 2 } as const;
-/** `none` stands for all kinds where alarms are asked for. */
+/** In a query, `none` matches all kinds. */
 export const alarmKind = { none: 0, noSpace: 1, corrupt: 2 } as const;
 
-/** As etcdctl prints it. */
+/** The name that etcdctl prints. */
 export function alarmName(kind: number): string {
   return kind === alarmKind.noSpace ? 'NOSPACE' : 'CORRUPT';
 }
@@ -28,7 +28,10 @@ export class Alarms {
     return kind === alarmKind.none ? this.#all : this.#all.filter(({ alarm }) => alarm === kind);
   }
 
-  /** Raises or ends an alarm; gives it unless there was none to end. Unknown kinds would have no name. */
+  /**
+   * Activates or deactivates an alarm and returns it. Returns nothing if there was no alarm to
+   * deactivate, or if the kind is unknown and so has no name.
+   */
   apply({ action, memberId, alarm }: AlarmRequest): readonly AlarmMember[] {
     const isKnown = alarm === alarmKind.noSpace || alarm === alarmKind.corrupt;
     if (!isKnown || (action !== alarmAction.activate && action !== alarmAction.deactivate))
@@ -45,7 +48,8 @@ export class Alarms {
   }
 
   encode(): Uint8Array {
-    // Not empty: an empty chunk would end the machine's section.
+    // The leading byte keeps the chunk nonempty, because an empty chunk ends the machine's snapshot
+    // section.
     return Buffer.concat([Buffer.from([1]), alarmResponse.encode({ alarms: this.#all })]);
   }
 

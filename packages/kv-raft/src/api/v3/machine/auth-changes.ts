@@ -1,5 +1,5 @@
-// Changes of users, roles and log-ins by the log. A change is in the log as the client sent it, but for
-// passwords, of which there are only hashes.
+// Applies user, role and login commands from the log. A change is logged as the client sent it,
+// except that passwords are replaced by their hashes.
 import { internalAuthenticateRequest, rpcs } from '@corral/etcd3';
 import type { RpcName } from '@corral/etcd3';
 import type { AuthError, AuthStore } from '@corral/mvcc';
@@ -42,7 +42,10 @@ export type AuthChangeName = keyof typeof changes;
 
 export const authChangeNames = Object.keys(changes) as readonly AuthChangeName[];
 
-/** The change that a command of this type makes; undefined: it makes none. Only reading the bytes may throw. */
+/**
+ * Returns a function that applies the command, or undefined if it is not an auth change. Only the
+ * decoding can throw.
+ */
 export function authChangeOf(
   type: number,
   bytes: Uint8Array,
@@ -53,7 +56,7 @@ export function authChangeOf(
   return (parts) => (changes[name] as Change<object>)(parts, request);
 }
 
-/** The token of a log-in, whose password was right. */
+/** Applies a login whose password was already verified, and returns its token. */
 export function logIn(
   { auth, tokens }: Parts,
   bytes: Uint8Array,

@@ -1,5 +1,5 @@
-// Whether a command can be applied, whoever sent it: what is in the log once stops a member that cannot
-// make sense of it, and that at each start.
+// Validates a command, regardless of its sender, before it enters the log. A logged command that
+// cannot be applied would crash the member on every start.
 import {
   WireError,
   compactionRequest,
@@ -28,7 +28,7 @@ export function isCommand(command: V3Command): boolean {
 
 const hasWholeNumbers = (bytes: Uint8Array): boolean => bytes.length % 8 === 0;
 
-/** The limits of requests are those of the member that clients asked. */
+/** Request limits are not checked here. The member that received the request has applied its own. */
 const checks: ReadonlyMap<number, (bytes: Uint8Array) => boolean> = new Map([
   [commandType.put, (bytes) => checkPut(putRequest.decode(bytes)) === undefined],
   [

@@ -1,11 +1,12 @@
-// The commands of the v3 API in the log. Those of clients are their requests in protobuf, as they came; the
-// member's own have lists of 64-bit numbers. Where there are users, a command has before it who sent it.
+// The encoding of v3 commands in the log. A client's command is its protobuf request, unchanged.
+// The member's internal commands are lists of 64-bit integers. With auth enabled, a command is
+// prefixed with its sender.
 import { WireError, requestHeader } from '@corral/etcd3';
 import { nobody } from '@corral/mvcc';
 import type { Asker } from '@corral/mvcc';
 import type { V3Command } from '../../../disk/request-codec.js';
 
-/** The kinds of commands: these numbers stay for good. */
+/** These numbers are stored in the log and must never change. */
 export const commandType = {
   put: 1,
   deleteRange: 2,
@@ -13,14 +14,17 @@ export const commandType = {
   compact: 4,
   leaseGrant: 5,
   leaseRevoke: 6,
-  /** A list of leases that clients keep alive. */
+  /** Payload: the IDs of the renewed leases. */
   leaseRenew: 7,
-  /** The term in which the leader found them over, the last place in the log that it had seen, and leases. */
+  /**
+   * Payload: the term in which the leader found the leases expired, the last log index that it had
+   * applied, and the lease IDs.
+   */
   leaseExpire: 8,
   alarm: 9,
-  /** The sender of another command, and that command. */
+  /** Wraps another command together with its sender. */
   asked: 10,
-  /** A log-in whose password was right. */
+  /** A login whose password was verified. */
   authenticate: 11,
   authEnable: 12,
   authDisable: 13,
@@ -35,7 +39,10 @@ export const commandType = {
   roleRevokePermission: 22,
 } as const;
 
-/** The command as `requester` sends it: the length of a RequestHeader, that header, the type, the command. */
+/**
+ * Wraps a command with its sender. Layout: the length of a RequestHeader, the header, the command's
+ * type, and its bytes.
+ */
 export function asked({ name, revision }: Asker, { type, bytes }: V3Command): V3Command {
   const header = requestHeader.encode({ username: name, authRevision: revision });
   const numbers = Buffer.alloc(4);
@@ -46,15 +53,18 @@ export function asked({ name, revision }: Asker, { type, bytes }: V3Command): V3
 
 type AskedCommand = V3Command & {
   readonly asker: Asker;
-  /** It does not say who sends it: a member itself does, or a client of one that knows no users. */
+  /**
+   * True if the command names no sender. It comes from a member itself, or from a client of a
+   * member on which auth was disabled.
+   */
   readonly isPlain: boolean;
 };
 
 export function readAsked(command: V3Command): AskedCommand {
   const { bytes } = command;
   if (command.type !== commandType.asked) {
-    // No spread: with more properties behind one, V8 makes new hidden classes each time, which only a full
-    // collection frees.
+    // Avoid a spread here. With more properties after one, V8 creates new hidden classes on each
+    // call, which only a full GC frees.
     return { asker: nobody, isPlain: true, type: command.type, bytes };
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);

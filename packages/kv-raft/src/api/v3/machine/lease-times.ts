@@ -1,5 +1,5 @@
-// When leases end, by this member's own clock. All members hear of each renewal from the log, so a new
-// leader knows how much time is left; the leader alone acts on it.
+// Tracks lease expiry times on this member's clock. Renewals go through the log, so a new leader
+// knows the remaining TTLs. Only the leader acts on them.
 import type { Clock } from '@corral/kit';
 import type { Lease } from '@corral/mvcc';
 
@@ -11,22 +11,26 @@ export class LeaseTimes {
     this.#clock = clock;
   }
 
-  /** It has all its time again. */
+  /** Records a grant or renewal: the lease expires in `ttl` seconds. */
   granted(id: bigint, ttl: number): void {
     this.#ends.set(id, this.#clock.now() + 1000 * ttl);
   }
 
+  /** Forgets a lease that was revoked or has expired. */
   ended(id: bigint): void {
     this.#ends.delete(id);
   }
 
-  /** Nobody knows when these were renewed: each gets all its time. */
+  /** Gives each lease its full TTL, because a snapshot does not record renewal times. */
   restore(leases: readonly Lease[]): void {
     this.#ends.clear();
     for (const { id, grantedTtl } of leases) this.granted(id, grantedTtl);
   }
 
-  /** Another leader is there since `leaderAgeMs`: what was granted before has all its time from then on, and `extraMs`. */
+  /**
+   * Handles a leader change `leaderAgeMs` ago. Leases that were last renewed before it get their
+   * full TTL plus `extraMs`, counted from the change.
+   */
   promoted(leases: readonly Lease[], agoMs: number, moreMs: number): void {
     const since = this.#clock.now() - agoMs;
     for (const { id, grantedTtl } of leases) {
@@ -36,18 +40,18 @@ export class LeaseTimes {
     }
   }
 
-  /** None ends before this much time is over. */
+  /** Extends leases so that none expires within `ms`. */
   spare(ms: number): void {
     const earliest = this.#clock.now() + ms;
     for (const [id, end] of this.#ends) if (end < earliest) this.#ends.set(id, earliest);
   }
 
-  /** Milliseconds, at least 0. */
+  /** The lease's remaining time in milliseconds, never negative. */
   left(id: bigint): number {
     return Math.max(0, (this.#ends.get(id) ?? 0) - this.#clock.now());
   }
 
-  /** Those whose time is over, the first one first. */
+  /** Returns the IDs of the expired leases, earliest first. */
   over(): readonly bigint[] {
     const now = this.#clock.now();
     const over = [...this.#ends].filter(([, end]) => end <= now);

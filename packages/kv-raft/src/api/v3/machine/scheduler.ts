@@ -1,30 +1,31 @@
-// Long work for many clients, one part a turn of the event loop: however many lists are read at once, all others
-// wait for one part only.
+// Interleaves long-running work, one step per event-loop iteration. However many large ranges are
+// being read, other requests wait for at most one step.
 import { failures } from '@corral/etcd3';
 import { GrpcError } from '@corral/grpc';
 
-/** The client that waits for the work. */
+/** A client that waits for work and may cancel it. */
 type Waiting = { onCancel: (() => void) | undefined };
 
 export class Scheduler {
   readonly #defer: (run: () => void) => void;
   readonly #onFinished: () => void;
   readonly #waiting: (() => void)[] = [];
-  /** A long work began in this turn: further ones wait for a turn of their own. */
+  /** True if long-running work has started in this iteration. Further work must then queue. */
   #hasBegun = false;
 
-  /** `defer` runs a function behind the input that is there. */
+  /** `defer` runs a function after pending I/O has been processed. */
   constructor(defer: (run: () => void) => void, onFinished: () => void) {
     this.#defer = defer;
     this.#onFinished = onFinished;
   }
 
   /**
-   * Does work that pauses by itself. Its first part is done at once, and where that was all, the value is no promise,
-   * since promises cost time. It ends when the client is gone.
+   * Runs a generator, yielding to the event loop between its steps. The first step normally runs at
+   * once. If that finishes the work, the value is returned without a promise, which is faster. The
+   * work is abandoned if the client cancels.
    */
   run<Value>(parts: Generator<undefined, Value>, client?: Waiting): Value | Promise<Value> {
-    // Many clients may come in the same turn.
+    // Run only one first step at once, because many requests may arrive in the same iteration.
     if (!this.#hasBegun) {
       const first = parts.next();
       if (first.done === true) return first.value;
@@ -33,7 +34,7 @@ export class Scheduler {
     return this.#finish(parts, client);
   }
 
-  /** Begins when `wait` resolves, and not at all for a client that has left by then. */
+  /** Calls `start` after `wait` resolves, unless the client has canceled by then. */
   async runBehind<Value>(
     wait: Promise<void>,
     begin: () => Value | Promise<Value>,
@@ -49,7 +50,7 @@ export class Scheduler {
     return begin();
   }
 
-  /** Resolves when it is the caller's turn to do a part. */
+  /** Resolves when the caller may run its next step. */
   next(): Promise<void> {
     return new Promise((resolve) => {
       if (this.#waiting.push(resolve) === 1) this.#defer(() => this.#call());
@@ -74,14 +75,14 @@ export class Scheduler {
       }
     } finally {
       presence.forget();
-      // It may hold something.
+      // Let the generator release whatever it holds.
       parts.return(undefined as never);
       this.#onFinished();
     }
   }
 }
 
-/** Hears whether a client leaves. Whoever listened before hears it, too. */
+/** Records whether a client cancels, and still notifies the client's previous listener. */
 class Presence {
   isOver = false;
   readonly #client: Waiting | undefined;
@@ -102,7 +103,7 @@ class Presence {
   }
 }
 
-/** Uses a value at once where it is there. */
+/** Like `then`, but calls `callback` synchronously if `value` is not a promise. */
 export function whenDone<Value, Result>(
   value: Value | Promise<Value>,
   use: (value: Value) => Result,

@@ -1,9 +1,9 @@
-// The store of the v3 API as a database of etcd.
+// Exports the v3 store as an etcd database file.
 import { DatabaseFile } from '@corral/etcd3';
 import type { DatabaseContent, StoredRevision } from '@corral/etcd3';
 import type { V3Machine } from './v3-machine.js';
 
-/** Work between two looks at what else there is to do. */
+/** The amount of work that is done before yielding to the event loop. */
 const partPages = 2_000;
 const partRevisions = 5_000;
 
@@ -12,8 +12,8 @@ type Content = Omit<DatabaseContent, 'progress'> & {
 };
 
 /**
- * `appliedIndex` and `appliedTerm`: the place in the log. `pause` lets others work. Only the database of a member has
- * `members`.
+ * `progress` is the position in the Raft log, and `pause` yields to the event loop. `members` is
+ * given only for a member's database, not for a snapshot.
  */
 export async function databaseOf(
   machine: Pick<V3Machine, 'store' | 'auth' | 'scheduler'>,
@@ -28,7 +28,7 @@ export async function databaseOf(
   return file;
 }
 
-/** All of one moment, whatever is written and compacted between the parts. */
+/** Collects a consistent view, regardless of writes and compactions between the steps. */
 function* contentOf({
   store,
   auth,
@@ -42,7 +42,7 @@ function* contentOf({
   const revisions: StoredRevision[] = [];
   let last: StoredRevision | undefined;
   for (const kv of yield* store.versionsInParts()) {
-    // Each change has its place in its revision.
+    // `sub` numbers the changes within one revision.
     const sub = last?.kv.modRevision === kv.modRevision ? last.sub + 1 : 0;
     // The empty key marks a bumped revision, which etcd does not store as a deletion. (MvccStore.leaveOutRevisions)
     const isBump = kv.key === '' && kv.modRevision === newest;

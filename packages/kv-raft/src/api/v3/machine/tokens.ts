@@ -1,8 +1,8 @@
-// Tokens of users who have logged in. Every member hears of them from the log, and each forgets one by
-// itself when nobody has used it there for long, as in etcd.
+// The simple tokens of logged-in users. Tokens are replicated through the log. As in etcd, each
+// member expires a token on its own when it has not been used there for the TTL.
 import type { Clock } from '@corral/kit';
 
-/** `--auth-token-ttl` */
+/** The default of `--auth-token-ttl`. */
 export const tokenSecondsByDefault = 300;
 
 type Login = { readonly name: string; readonly end: number };
@@ -10,7 +10,7 @@ type Login = { readonly name: string; readonly end: number };
 export class Tokens {
   readonly #clock: Clock;
   readonly #ttlMs: number;
-  /** In the order of their ends. */
+  /** Ordered by expiry time. */
   readonly #logins = new Map<string, Login>();
 
   constructor(clock: Clock, ttlSeconds = tokenSecondsByDefault) {
@@ -27,7 +27,7 @@ export class Tokens {
     this.#logins.set(token, { name, end: now + this.#ttlMs });
   }
 
-  /** Its user, who may use it for the whole time again. */
+  /** Returns the token's user and resets its TTL. Returns undefined if the token is unknown or has expired. */
   use(token: string): string | undefined {
     const login = this.#logins.get(token);
     const now = this.#clock.now();
@@ -37,7 +37,7 @@ export class Tokens {
     return login.name;
   }
 
-  /** The user has to log in again. */
+  /** Invalidates all tokens of a user. */
   forget(name: string): void {
     for (const [token, login] of this.#logins) if (login.name === name) this.#logins.delete(token);
   }

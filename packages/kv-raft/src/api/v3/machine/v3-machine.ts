@@ -1,5 +1,5 @@
-// The machine of the v3 API: takes its commands from the log to the store of keys. They were checked before
-// they were proposed; what is unreadable all the same changes nothing, on all members alike.
+// The v3 state machine, which applies commands from the log to the MVCC store. Commands are
+// validated before they are proposed. One that still cannot be decoded is a no-op on every member.
 import {
   WireError,
   compactionRequest,
@@ -30,11 +30,11 @@ import { LeaseTimes } from './lease-times.js';
 import { Scheduler } from './scheduler.js';
 
 export type V3MachineOptions = {
-  /** For what a member keeps by its own time. */
+  /** Used for member-local times, such as lease and token expiry. */
   readonly clock: Clock;
-  /** `--auth-token-ttl` */
+  /** The token TTL (`--auth-token-ttl`). */
   readonly tokenSeconds?: number | undefined;
-  /** Runs a function behind the input that is there. */
+  /** Runs a function after pending I/O has been processed. */
   readonly defer: (run: () => void) => void;
 };
 
@@ -46,9 +46,9 @@ export class V3Machine implements Machine {
   readonly access = new Access(this.auth, (id) => this.store.lease(id));
   readonly tokens: Tokens;
   readonly leaseTimes: LeaseTimes;
-  /** For long readings of the store. */
+  /** Interleaves long reads of the store with other work. */
   readonly scheduler: Scheduler;
-  /** Hears of each command, what came of it, and when it began. */
+  /** Called after each command is applied, with its result and start time. */
   onApplied: ((command: V3Command, result: MachineResult, startedAt: number) => void) | undefined;
   readonly #clock: Clock;
   readonly #defer: V3MachineOptions['defer'];
@@ -62,22 +62,25 @@ export class V3Machine implements Machine {
     this.leaseTimes = new LeaseTimes(clock);
     this.tokens = new Tokens(clock, tokenSeconds);
     this.#defer = defer;
-    // Compaction waits for those who read.
+    // Compaction is held back by open reads, so resume it whenever one finishes.
     this.scheduler = new Scheduler(defer, () => this.#free());
   }
 
-  /** The most that the store has held since it was defragmented: a database of etcd does not shrink by itself. */
+  /**
+   * The store's peak size since the last defragmentation. It mimics an etcd database, which never
+   * shrinks by itself.
+   */
   get heldBytes(): number {
     this.#heldBytes = Math.max(this.#heldBytes, this.store.bytes);
     return this.#heldBytes;
   }
 
-  /** Gives back what compactions have freed. */
+  /** Releases the space that compactions have freed, by resetting `heldBytes`. */
   defragment(): void {
     this.#heldBytes = 0;
   }
 
-  /** The place in the log of the last command of the v3 API that was applied. */
+  /** The log index of the last applied v3 command. */
   get seen(): number {
     return this.#seen;
   }
@@ -96,19 +99,19 @@ export class V3Machine implements Machine {
       if (first.done === true) return this.#applied(command, first.value, startedAt);
       return new LongCommand(this.#finish(command, result, startedAt));
     } catch (error) {
-      // Commands are read before they do anything.
+      // A command is decoded before it changes anything, so this is a clean no-op.
       if (error instanceof WireError) return nothing;
       throw error;
     }
   }
 
-  /** Resolves when nothing is left of what compactions have dropped. */
+  /** Resolves when all compacted revisions have been physically removed. */
   freed(): Promise<void> {
     if (!this.store.isCompacting) return Promise.resolve();
     return new Promise((resolve) => this.#onFreed.push(resolve));
   }
 
-  /** The first chunk has the alarms, the next ones users and roles, the others the store. */
+  /** The snapshot's chunks are, in order: the alarms, the users and roles, and the store. */
   beginSnapshot(): SnapshotInProgress {
     const source = this.store.beginSnapshot();
     const before = [this.alarms.encode(), ...authChunks(this.auth)];
@@ -149,7 +152,8 @@ export class V3Machine implements Machine {
     { index, term }: Entry,
   ): MachineResult | Parts {
     const { store, access } = this;
-    // Members compact and raise alarms by themselves. Such a command from a client always has a sender.
+    // Members compact and raise alarms on their own, without a sender. The same commands from a
+    // client always have one.
     const refusalOfManager = () => (isPlain ? undefined : this.auth.refusalOfRoot(asker));
     this.#seen = index;
     switch (type) {
@@ -184,9 +188,9 @@ export class V3Machine implements Machine {
         return { ok: true, response: decodeNumbers(bytes).map((id) => this.#renew(id, index)) };
       case commandType.leaseExpire: {
         const [decidedIn, seen = 0n, ...ids] = decodeNumbers(bytes);
-        // A leader that does not lead any more knows nothing of later renewals.
+        // Ignore an expiry from a deposed leader, which may have missed later renewals.
         if (decidedIn !== BigInt(term)) return nothing;
-        // A renewal that was on its way through the log counts.
+        // Spare the leases whose renewal was still in the log when the leader proposed the expiry.
         return this.#revoke(ids.filter((id) => (store.lease(id)?.renewedAt ?? 0) <= seen));
       }
       case commandType.alarm: {
@@ -210,7 +214,7 @@ export class V3Machine implements Machine {
 
   *#finish(command: V3Command, parts: Parts, startedAt: number): Parts {
     const result = yield* parts;
-    // Compaction has waited for it.
+    // Compaction was held back by this command.
     this.#free();
     return this.#applied(command, result, startedAt);
   }
@@ -242,7 +246,7 @@ export class V3Machine implements Machine {
     return this.store.revokeInParts(ids);
   }
 
-  /** Its time in seconds; 0: there is no such lease. */
+  /** Returns the lease's TTL in seconds, or 0 if it does not exist. */
   #renew(id: bigint, index: number): number {
     const lease = this.store.lease(id);
     if (lease === undefined) return 0;
@@ -251,7 +255,7 @@ export class V3Machine implements Machine {
     return lease.grantedTtl;
   }
 
-  /** Frees what compaction has dropped, part by part. */
+  /** Physically removes compacted revisions, one step per event-loop iteration. */
   #free(): void {
     if (this.#isFreeing) return;
     this.#isFreeing = true;
@@ -281,16 +285,16 @@ function* emptySnapshot(): Generator<Uint8Array> {
   for (let chunk = source.next(1024); chunk !== undefined; chunk = source.next(1024)) yield chunk;
 }
 
-/** The first byte of the chunk of users and roles. The store's own chunks begin with another one. */
+/** The first byte of the auth chunk. No store chunk starts with this byte. */
 const authMark = 2;
 
-/** Users and roles in a snapshot; the chunk is missing where nobody has ever made any. */
+/** Returns the snapshot chunk with users and roles, or none if auth has never been used. */
 function authChunks(auth: AuthStore): readonly Uint8Array[] {
   if (!auth.isUsed) return [];
   return [Buffer.concat([Buffer.from([authMark]), encodeAuthData(auth.data())])];
 }
 
-/** Takes users and roles, if they come next, and gives the chunks behind them. */
+/** Decodes the auth chunk if it comes next, and returns the remaining chunks. */
 function readAuthChunk(chunks: Iterator<Uint8Array>): {
   readonly auth: AuthData | undefined;
   readonly rest: Iterable<Uint8Array>;

@@ -1,12 +1,12 @@
-// The frames of a WebSocket, as a server reads and writes them. (RFC 6455, 5) What is refused is refused as etcd's
-// library does it.
+// Reads and writes WebSocket frames on the server side (RFC 6455, section 5). Invalid frames are
+// rejected with the same errors as in etcd's WebSocket library.
 
-/** What a frame says. Messages may be long: they come in the parts in which they arrive. */
+/** A decoded frame. Messages can be large, so they are delivered in chunks as the bytes arrive. */
 export type Frame =
   | { readonly kind: 'message'; readonly part: Buffer; readonly isLast: boolean }
   | { readonly kind: 'ping' | 'pong' | 'close'; readonly payload: Buffer };
 
-/** The other side does not keep to the protocol. */
+/** The client violated the WebSocket protocol. */
 export class FrameError extends Error {}
 
 const opcodes = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 };
@@ -25,22 +25,20 @@ const noBytes = Buffer.alloc(0);
 type Head = {
   readonly opcode: number;
   readonly isFinal: boolean;
-  /** Of the payload. */
   readonly bytes: number;
   readonly mask: Buffer;
-  /** Of the head itself. */
   readonly length: number;
 };
 
 export class FrameReader {
-  /** A head, or a whole frame that is no part of a message, of which more is to come. */
+  /** An incomplete header or control frame, kept until the rest arrives. */
   #begun: Buffer = noBytes;
-  /** The frame whose payload is on its way, and how much of it was there. */
+  /** The data frame whose payload is being received. `#payloadOffset` counts the bytes so far. */
   #open: Head | undefined;
   #taken = 0;
   #isInMessage = false;
 
-  /** Gives what `bytes` complete, and changes them. Throws FrameError behind the last good frame. */
+  /** Yields the frames in `bytes`, which is unmasked in place. Throws `FrameError` after the last valid frame. */
   *read(bytes: Buffer): Generator<Frame> {
     let rest = this.#begun.length === 0 ? bytes : Buffer.concat([this.#begun, bytes]);
     this.#begun = noBytes;
@@ -72,7 +70,7 @@ export class FrameReader {
     }
   }
 
-  /** Undefined: it is not whole yet. */
+  /** Returns undefined if the header is incomplete. */
   #readHead(bytes: Buffer): Head | undefined {
     const [first, second] = bytes;
     if (first === undefined || second === undefined) return undefined;
@@ -114,7 +112,7 @@ export class FrameReader {
   }
 }
 
-/** In place. `payloadOffset`: how many bytes of the payload came before. */
+/** Unmasks in place. `payloadOffset` is the position of `bytes` within the payload. */
 function unmask(bytes: Buffer, mask: Buffer, at: number): Buffer {
   for (let i = 0; i < bytes.length; i += 1) {
     bytes[i] = (bytes[i] as number) ^ (mask[(at + i) % maskBytes] as number);
@@ -122,7 +120,7 @@ function unmask(bytes: Buffer, mask: Buffer, at: number): Buffer {
   return bytes;
 }
 
-/** One whole frame. */
+/** Encodes an unfragmented frame. */
 export function writeFrame(kind: 'text' | 'close' | 'pong', payload: Buffer): Buffer {
   const { length } = payload;
   const wide = length < 126 ? 0 : length < 2 ** 16 ? 2 : 8;

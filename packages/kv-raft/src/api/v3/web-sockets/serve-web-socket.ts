@@ -1,5 +1,6 @@
-// Calls of the JSON gateway over WebSockets, as etcd has them: each connection carries one call. Its messages are the
-// body of a POST request, and each line of the answer is a message. (github.com/tmc/grpc-websocket-proxy)
+// Serves JSON gateway calls over WebSockets, as etcd does with github.com/tmc/grpc-websocket-proxy.
+// Each connection carries one call. Its incoming messages form the body of a POST request, and each
+// line of the response is sent as one message.
 import { createHash } from 'node:crypto';
 import { createServer, request as httpRequest } from 'node:http';
 import type { ClientRequest, IncomingMessage, RequestListener, ServerResponse } from 'node:http';
@@ -11,16 +12,16 @@ import { FrameError, FrameReader, writeFrame } from './frames.js';
 import type { Frame } from './frames.js';
 
 const version = '13';
-/** RFC 6455, 1.3 */
+/** The handshake GUID from RFC 6455, section 1.3. */
 const acceptSuffix = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
 const lineFeed = Buffer.from('\n');
 const protocolError = 1002;
-/** What a client may give as its reason to close. (RFC 6455, 7.4) */
+/** The close codes that a client may send (RFC 6455, section 7.4). */
 const goodReasons = new Set([1000, 1001, 1002, 1003, 1007, 1008, 1009, 1010, 1011, 1012, 1013]);
 
 /**
- * Agrees to a WebSocket, and has `handler` answer what comes by it, or refuses it. `isSingleRequest`: the call has one request,
- * and begins when that is whole.
+ * Accepts or rejects the WebSocket handshake, and passes the connection's call to `handler`. If
+ * `isSingleRequest` is set, the call starts as soon as its one request is complete.
  */
 export function serveWebSocket(
   request: IncomingMessage,
@@ -50,19 +51,22 @@ export function serveWebSocket(
   new Conversation(socket, ask(call, tokenOf(request.headers)), takesOne);
 }
 
-/** The request that a member answers in place of the WebSocket. Nothing of its own headers counts but the token. */
+/**
+ * Starts the in-memory POST request that stands in for the WebSocket. Only the token is taken from
+ * the handshake's headers.
+ */
 function ask(call: RequestListener, authorization: string | undefined): ClientRequest {
   const [near, far] = memoryConnection();
   const server = createServer({ requestTimeout: 0, headersTimeout: 0, keepAliveTimeout: 0 }, call);
   server.emit('connection', far);
   const headers = authorization === undefined ? {} : { authorization };
   const post = httpRequest({ createConnection: () => near, method: 'POST', headers });
-  // A stream may have something to say before its first request.
+  // A stream may send responses before it receives its first request.
   post.flushHeaders();
   return post;
 }
 
-/** Browsers can set no header of their own for a WebSocket: the token comes as a cookie, or as a protocol. */
+/** Browsers cannot set custom headers on a WebSocket, so the token comes in a cookie or as a subprotocol. */
 function tokenOf(headers: IncomingMessage['headers']): string | undefined {
   const [, cookie] = /(?:^|;) *token="?([^";]*)/.exec(headers.cookie ?? '') ?? [];
   if (cookie !== undefined) return `Bearer ${cookie}`;
@@ -76,7 +80,7 @@ class Conversation {
   readonly #socket: Socket;
   readonly #post: ClientRequest;
   readonly #frames = new FrameReader();
-  /** Where the only request ends. */
+  /** Finds the end of the request, if the call takes only one. */
   readonly #end: ValueEnd | undefined;
 
   constructor(socket: Socket, post: ClientRequest, takesOne: boolean) {
@@ -131,7 +135,7 @@ class Conversation {
     else this.#close(protocolError, `bad close code ${code}`);
   }
 
-  /** Says so, and hangs up. */
+  /** Sends a close frame and closes the connection. */
   #close(code?: number, why = ''): void {
     const payload = Buffer.alloc(code === undefined ? 0 : 2);
     if (code !== undefined) payload.writeUInt16BE(code);
@@ -139,7 +143,10 @@ class Conversation {
     this.#socket.destroySoon();
   }
 
-  /** The end of the answer is that of the connection, without a word. */
+  /**
+   * Sends each line of the response as a message. When the response ends, closes the connection
+   * without a close frame.
+   */
   #passOn(answer: IncomingMessage): void {
     const socket = this.#socket;
     const lines = new LineSplitter(Infinity);

@@ -1,4 +1,4 @@
-// A token that another member has just given.
+// Calls with a token that another member has just issued.
 import { ManualClock } from '@corral/kit/testing';
 import { AuthStore } from '@corral/mvcc';
 import { expect, it } from 'vitest';

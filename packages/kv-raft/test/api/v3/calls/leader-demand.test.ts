@@ -1,4 +1,4 @@
-// Calls of clients that want a member with a leader, on virtual time.
+// Calls that require a leader (`hasleader` metadata), on a manual clock.
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Admission } from '../../../../src/api/v3/calls/admission.js';
@@ -13,7 +13,7 @@ const asking: Caller = {
   metadata: { get: (name) => (name === 'hasleader' ? 'true' : undefined) },
 };
 
-/** One call of each kind, at a member that follows a leader until a test takes it away. */
+/** Offers one unary call and one stream, on a member that has a leader until `loseLeader` is called. */
 function guarded(failover: Failover) {
   const clock = new ManualClock();
   let lostAt: number | undefined;

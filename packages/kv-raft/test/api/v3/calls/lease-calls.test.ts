@@ -1,4 +1,4 @@
-// The answer to the renewal of a lease.
+// The response to a lease renewal.
 import { expect, it } from 'vitest';
 import { keepAliveCall } from '../../../../src/api/v3/calls/lease-calls.js';
 import { anyone } from '../../../support/anyone.js';

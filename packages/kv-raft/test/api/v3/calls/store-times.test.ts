@@ -1,4 +1,4 @@
-// What counts as slow, and what the log says of it.
+// The counting and logging of slow requests.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { StoreTimes, logOfSlow } from '../../../../src/api/v3/calls/store-times.js';

@@ -1,4 +1,4 @@
-// How a command of the v3 API comes into the log.
+// How v3 commands are proposed.
 import { putRequest } from '@corral/etcd3';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';

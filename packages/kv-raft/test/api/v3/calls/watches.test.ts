@@ -1,4 +1,4 @@
-// Streams of watches over time: quiet ones are told how far they are, and none waits for ever at a member
+// Watch streams over time: progress notifications for idle watches, and failing streams on a member
 // that has lost its leader.
 import type { Sparse, WatchCreateRequest, WatchResponse } from '@corral/etcd3';
 import { ManualClock } from '@corral/kit/testing';
@@ -30,7 +30,7 @@ class Reader implements Client<WatchResponse> {
   }
 }
 
-/** Watches of a member that is one of `size`, and follows a leader or none. */
+/** Opens a watch stream on a member of a cluster of `size`, with or without a leader. */
 function watched(size: number, leaderId: string | undefined, failover: Failover = 'quick') {
   const clock = new ManualClock();
   const begin = clock.now();

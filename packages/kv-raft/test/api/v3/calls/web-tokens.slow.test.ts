@@ -1,4 +1,5 @@
-// JSON Web Tokens: every method, what is refused, and a real etcd with the same keys as the judge.
+// JSON Web Tokens: every signing method, invalid tokens and options, and interoperability with a
+// real etcd.
 import { createHmac, generateKeyPairSync, randomBytes } from 'node:crypto';
 import type { KeyPairKeyObjectResult } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -32,7 +33,7 @@ function write(name: string, content: string | Buffer): string {
   return path;
 }
 
-/** Options for a pair of keys, and for the public one alone. */
+/** Writes a key pair to files. Returns the --auth-token options for both keys, and for the public key only. */
 function keysOf(name: string, { publicKey, privateKey }: KeyPairKeyObjectResult) {
   const open = `pub-key=${write(`${name}.pub`, publicKey.export({ type: 'spki', format: 'pem' }))}`;
   const own = privateKey.export({ type: 'pkcs8', format: 'pem' });

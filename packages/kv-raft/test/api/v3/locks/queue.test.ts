@@ -1,4 +1,4 @@
-// Clients that go away while they ask for a lock.
+// Clients that cancel while requesting a lock.
 import { seededPrng } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Caller } from '../../../../src/api/v3/calls/callers.js';
@@ -12,7 +12,7 @@ import { Watches } from '../../../../src/api/v3/calls/watches.js';
 import { anyone } from '../../../support/anyone.js';
 import { cluster } from '../../../support/test-cluster.js';
 
-/** The lock service of a single member. */
+/** Starts the lock service of a single member. */
 async function lockService() {
   const machines: V3Machine[] = [];
   const members = cluster(['a1'], {
@@ -30,7 +30,7 @@ async function lockService() {
   const leases = leaseCalls(member, { prng: seededPrng(1), ttlMin: 2 });
   const parts = { member, kv: kvCalls(member), leases, watches };
   const calls = lockCalls(parts, new Queue(parts));
-  /** Asks for the lock, and gives the answer or what it was refused with. */
+  /** Resolves to the response or the error. */
   const ask = (lease: bigint, caller: Caller) => {
     const asked = calls.lock({ name: 'l', lease }, Buffer.alloc(0), caller);
     return members.outcome(asked.catch((error: unknown) => error));

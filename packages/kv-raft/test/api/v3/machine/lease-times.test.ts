@@ -1,4 +1,4 @@
-// A new leader takes over the leases that are there.
+// Lease expiry times after a leader change.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { LeaseTimes } from '../../../../src/api/v3/machine/lease-times.js';

@@ -1,8 +1,8 @@
-// Long work: in which order the parts of several clients are done, and what ends them.
+// How the scheduler interleaves the steps of long-running work, and how the work is canceled.
 import { expect, it } from 'vitest';
 import { Scheduler } from '../../../../src/api/v3/machine/scheduler.js';
 
-/** Turns that come when the test says so. */
+/** A scheduler whose event-loop iterations the test runs by hand. */
 function byHand() {
   const deferred: (() => void)[] = [];
   const steps: string[] = [];

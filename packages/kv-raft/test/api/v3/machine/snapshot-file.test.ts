@@ -1,11 +1,14 @@
-// The database that a member gives to `etcdctl snapshot save`, made while others write.
+// The database file for `etcdctl snapshot save`, which is built while other clients write.
 import { ManualClock } from '@corral/kit/testing';
 import { deleteRangeRequest, putRequest } from '@corral/etcd3';
 import { expect, it } from 'vitest';
 import { databaseOf } from '../../../../src/api/v3/machine/snapshot-file.js';
 import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
 
-/** With thousands of keys, and a past that was partly compacted. `beforeStep` runs before each part. */
+/**
+ * Creates a machine with thousands of keys and a partly compacted history. `beforeStep` runs before
+ * each deferred step.
+ */
 function filled(meanwhile?: (machine: V3Machine) => void): V3Machine {
   const machine = new V3Machine({
     clock: new ManualClock(),

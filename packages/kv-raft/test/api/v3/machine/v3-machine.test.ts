@@ -1,4 +1,4 @@
-// What the machine of the v3 API keeps beside the store, and over a snapshot.
+// The v3 machine's state besides the store, and its snapshots.
 import { deleteRangeRequest, putRequest, rpcs } from '@corral/etcd3';
 import { ManualClock } from '@corral/kit/testing';
 import * as fc from 'fast-check';
@@ -198,7 +198,7 @@ describe('the machine of the v3 API', () => {
     expect(ask(alarmAction.activate, alarmKind.none)).toEqual({ ok: true, response: [] });
     expect(ask(alarmAction.activate, 77)).toEqual({ ok: true, response: [] });
     expect(ask(alarmAction.activate, corrupt.alarm)).toEqual({ ok: true, response: [corrupt] });
-    // Who raises it once more is told the same.
+    // Activating it again gives the same result.
     expect(ask(alarmAction.activate, corrupt.alarm)).toEqual({ ok: true, response: [corrupt] });
     ask(7, corrupt.alarm);
     expect(log.machine.alarms.all).toEqual([corrupt]);

@@ -1,11 +1,11 @@
-// The same talks with an etcd that has the JSON gateway of 3.6, where one is installed.
+// Runs the WebSocket scenarios against a real etcd, if one with the 3.6 JSON gateway is installed.
 import { expect, it } from 'vitest';
 import { exchange } from '../../../support/exchange.js';
 import { startEtcd, versionOf } from '../../../support/programs.js';
 import { talk, talks } from './talks.js';
 
 const version = versionOf('etcd');
-// Some builds of 3.5 have it already.
+// Some 3.5 builds already have that gateway.
 const mayHaveIt = /^3\.[5-9]\./.test(version);
 if (!mayHaveIt) console.log(`etcd is "${version}" here: its WebSockets are not asked`);
 
@@ -18,7 +18,7 @@ it.runIf(mayHaveIt)('etcd says the same by a WebSocket', async () => {
   }
 
   for (const [what, path, ...turns] of talks) {
-    // How it words what is wrong with a frame depends on its library.
+    // The wording of frame errors depends on etcd's WebSocket library.
     const known = (told: unknown): string =>
       JSON.stringify(told).replace(/(close 1002)[^"]*/g, '$1');
     expect(known([what, await talk(etcd.url, path, turns)])).toBe(known([what, turns]));

@@ -1,8 +1,8 @@
-// What clients say by a WebSocket, and what they hear from etcd 3.6.
+// WebSocket scenarios: what a client sends, and what etcd 3.6 responds.
 import { WebSocketClient } from '../../../support/web-socket.js';
 import type { Said } from '../../../support/web-socket.js';
 
-/** What the client says, and what it hears behind it. */
+/** A message or frame to send, followed by the expected responses. */
 type Turn = readonly [said: string | Said, ...heard: string[]];
 
 type Talk = readonly [what: string, path: string, ...turns: Turn[]];
@@ -16,7 +16,7 @@ const event =
   '"mod_revision":"2","version":"1","value":"MQ=="}}]}}';
 const refused = (said: Said, why: string): Turn => [said, `close 1002 ${why}`, 'end'];
 
-/** One after the other, on a new cluster: what it is, its path, and its turns. */
+/** The scenarios run in order on a fresh cluster. */
 export const talks: readonly Talk[] = [
   ['a write', '/v3/kv/put', ['{"key":"YQ==","value":"MQ=="}', 'text {"header":{}}', 'end']],
   ['a read', '/v3/kv/range', [range, found, 'end']],
@@ -115,7 +115,7 @@ export const talks: readonly Talk[] = [
   ],
 ];
 
-/** What a server answers to these turns, in their form. Its ids and the number of its changes are left out. */
+/** Runs the steps and returns the actual responses in the same form, with response headers blanked. */
 export async function talk(url: string, path: string, turns: readonly Turn[]): Promise<Turn[]> {
   using client = await WebSocketClient.open(url, path);
   const told: Turn[] = [];

@@ -1,4 +1,4 @@
-// WebSockets on the JSON gateway: what they say, who says it, and how they come and go.
+// WebSockets on the JSON gateway: messages, authentication, handshake and disconnection.
 import { readFileSync } from 'node:fs';
 import { makeAuthority, opensslFound } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
