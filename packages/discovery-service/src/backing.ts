@@ -1,5 +1,6 @@
-// The etcd behind the service: one request at a time for its own needs, and requests of etcds passed
-// on unchanged, streaming, with a limit that keeps the waiting etcd from giving up.
+// The client for the etcd that backs the service. The service's own requests are buffered. Requests
+// from bootstrapping members are forwarded unchanged and streamed, with a timeout that expires
+// before the member would give up.
 import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
@@ -11,9 +12,9 @@ export class DiscoveryServiceError extends CodedError<
   'E_DISCOVERY_STORE' | 'E_DISCOVERY_FLAGS' | 'E_DISCOVERY_LISTEN'
 > {}
 
-/** A slow answer is fatal for an etcd that boots (5 s); 503 lets it try again. */
+/** A bootstrapping etcd treats a 5 s timeout as fatal, but retries after a 503, so respond sooner. */
 const answerLimitMs = 3_000;
-/** An idle wait ends with an empty body, and the etcd asks anew. */
+/** An idle long poll ends with an empty body after this time, and the member polls again. */
 const waitLimitMs = 5 * 60_000;
 
 export type StoreAnswer = { readonly status: number; readonly body: string };
@@ -22,10 +23,10 @@ export class BackingStore {
   readonly #url: URL;
   readonly #clock: Clock;
   readonly #agent: Agent;
-  /** For requests of its own; those of others stream through the agent. */
+  /** For the service's own requests. Forwarded requests stream through `#agent`. */
   readonly #connections: Connections;
 
-  /** `ca`: certificates (PEM) to trust when the URL is https. */
+  /** `ca` returns the PEM certificates to trust if the URL is https. */
   constructor(options: {
     readonly url: string;
     readonly clock: Clock;
@@ -49,7 +50,7 @@ export class BackingStore {
     return this.#url.origin;
   }
 
-  /** Rejects with DiscoveryServiceError when the store does not answer. */
+  /** Rejects with `DiscoveryServiceError` if the store does not respond. */
   async exchange(
     method: 'GET' | 'PUT' | 'DELETE',
     path: string,
@@ -67,7 +68,7 @@ export class BackingStore {
     );
   }
 
-  /** Rejects with DiscoveryServiceError when it is an etcd that has no place for tokens. */
+  /** Rejects with `DiscoveryServiceError` if the store lacks the v2 API, in which tokens are kept. */
   async check(): Promise<void> {
     const answer = await this.exchange('GET', '').catch(() => undefined);
     if (answer === undefined || !isUnknownPath(answer)) return;
@@ -77,7 +78,7 @@ export class BackingStore {
     throw new DiscoveryServiceError('E_DISCOVERY_STORE', message);
   }
 
-  /** Passes a request on to `path` and the answer back as it comes. */
+  /** Forwards a request to `path` and streams the response back. Resolves with the status code. */
   forward(
     request: { readonly method: string; readonly body: string | undefined },
     path: string,

@@ -1,4 +1,5 @@
-// The command line of discovery-service; every flag has a variable DISC_FLAG, as in the original.
+// The command line of discovery-service. As in the original, flags can also be set through DISC_*
+// variables.
 import { parseArgs } from 'node:util';
 import {
   argumentsMessage,
@@ -41,7 +42,7 @@ export const helpText = `usage: discovery-service [flags]
   --help                  show this help
 `;
 
-/** Throws DiscoveryServiceError E_DISCOVERY_FLAGS. Undefined: help was asked for. */
+/** Returns undefined if help was requested. Throws `DiscoveryServiceError` with E_DISCOVERY_FLAGS. */
 export function readServiceConfig(
   words: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,
@@ -112,7 +113,7 @@ function readToken(text: string, strict: boolean): { name: string; size: number 
   return { name, size };
 }
 
-/** An address of the original's form: scheme and host, nothing behind it. */
+/** Validates a URL as the original does: http or https, no query or fragment, and no path for `--etcd`. */
 function readUrl(flag: '--etcd' | '--host', text: string | undefined): string | undefined {
   if (text === undefined || text === '') return undefined;
   let url: URL;

@@ -1,4 +1,4 @@
-// The names that other packages may use.
+// The public API of the discovery-service package.
 export { startDiscoveryService } from './server.js';
 export type { DiscoveryServiceOptions, RunningDiscoveryService } from './server.js';
 export { DiscoveryServiceError } from './backing.js';

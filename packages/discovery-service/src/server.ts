@@ -1,4 +1,4 @@
-// The service as a running thing: store (embedded or any etcd), routes, listener.
+// Starts the service: the store (embedded, or any etcd), the routes and the listeners.
 import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import { bracketed, errorMessage, systemErrorCode, takeRawLines } from '@corral/kit';
@@ -14,9 +14,9 @@ export type DiscoveryServiceOptions = {
   readonly listen: { readonly host: string; readonly port: number };
   /** A second address, without TLS. */
   readonly plain?: { readonly host: string; readonly port: number } | undefined;
-  /** The public address in what /new answers; default: where it listens. */
+  /** The base of the URLs that /new returns. Defaults to the listen address. */
   readonly host?: string | undefined;
-  /** An etcd's client URL; without one a store of our own runs below `dataDir`. */
+  /** The client URL of an etcd. Without it, an embedded store runs in `dataDir`. */
   readonly etcd?: string | undefined;
   readonly dataDir: string;
   readonly tokens: readonly { readonly name: string; readonly size: number }[];
@@ -33,15 +33,15 @@ export type DiscoveryServiceOptions = {
 
 export type RunningDiscoveryService = {
   readonly url: string;
-  /** Of the second address; undefined without one. */
+  /** The URL of the `plain` address, if there is one. */
   readonly plainUrl: string | undefined;
-  /** Answers requests that came in by another way (TLS of the cluster's own CA, a proxy). */
+  /** Handles requests that arrive through another listener, such as a proxy or TLS with the cluster's own CA. */
   readonly handle: RequestListener;
   issue(token: string, size: number): Promise<void>;
   close(): Promise<void>;
 };
 
-/** Rejects with DiscoveryServiceError, or the store's own error. */
+/** Rejects with `DiscoveryServiceError`, or with the embedded store's error. */
 export async function startDiscoveryService(
   options: DiscoveryServiceOptions,
 ): Promise<RunningDiscoveryService> {
@@ -51,7 +51,7 @@ export async function startDiscoveryService(
   const scheme = tls === undefined ? 'http' : 'https';
   let url = `${scheme}://${bracketed(listen.host)}:${listen.port}`;
   const everywhere = listen.host === '0.0.0.0' || listen.host === '::';
-  // Who listens on all addresses answers with the one that it was asked under.
+  // When listening on all addresses, use the host that the client requested.
   const host = (request: FastifyRequest): string => {
     const asked = request.headers.host;
     return options.host ?? (everywhere && asked !== undefined ? `${scheme}://${asked}` : url);
@@ -68,7 +68,8 @@ export async function startDiscoveryService(
   try {
     app = makeService({ store, clock, strict, tls, host });
     takeRawLines(app.server);
-    // Before anybody can ask: to a node that boots, a token that is not known is no reason to wait.
+    // Create the tokens before listening, because a booting node does not retry if its token is
+    // unknown.
     for (const { name, size } of tokens) await issueNamedToken(store, name, size);
     await app
       .listen({ host: listen.host, port: listen.port })
@@ -76,7 +77,7 @@ export async function startDiscoveryService(
     const address: AddressInfo | string | undefined = app.addresses()[0];
     if (typeof address === 'object') url = `${scheme}://${bracketed(listen.host)}:${address.port}`;
     if (options.plain !== undefined) plain = await listenPlainly(app, options.plain);
-    // A silent store keeps nobody from asking.
+    // Check the store only after listening, so that a slow store does not block clients.
     if (embedded === undefined && tokens.length === 0) await store.check();
   } catch (error) {
     await close();
@@ -107,7 +108,7 @@ function cannotListen(url: string, flag: string, error: unknown): never {
   });
 }
 
-/** The same routes without TLS. */
+/** Serves the same routes without TLS. */
 async function listenPlainly(
   app: FastifyInstance,
   { host, port }: { readonly host: string; readonly port: number },
@@ -126,7 +127,7 @@ function plainUrlOf(server: Server): string {
   return `http://${bracketed(address)}:${port}`;
 }
 
-/** Throws DiscoveryServiceError E_DISCOVERY_FLAGS when certificate and key are no pair. */
+/** Throws `DiscoveryServiceError` with E_DISCOVERY_FLAGS if the certificate and key do not match. */
 function makeService(options: ServiceOptions): FastifyInstance {
   try {
     return createService(options);

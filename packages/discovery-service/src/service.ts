@@ -1,4 +1,4 @@
-// The routes of discovery.etcd.io over a backing store. (github.com/coreos/discovery.etcd.io)
+// The routes of discovery.etcd.io, on top of a backing store (github.com/coreos/discovery.etcd.io).
 import { randomBytes } from 'node:crypto';
 import fastify from 'fastify';
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -20,7 +20,7 @@ import type { Seat } from './tokens.js';
 export type ServiceOptions = {
   readonly store: BackingStore;
   readonly clock: Clock;
-  /** The address in what /new answers; may be worked out later, when the port is known. */
+  /** Returns the base of the URLs that /new issues. It is a function because the port may not be known yet. */
   readonly host: (request: FastifyRequest) => string;
   readonly strict: boolean;
   readonly tls?: { readonly cert: string; readonly key: string } | undefined;
@@ -46,7 +46,7 @@ export function createService(options: ServiceOptions): FastifyInstance {
   app.addContentTypeParser('*', { parseAs: 'string' }, (_request, body, done) => done(null, body));
   app.setNotFoundHandler((_request, reply) => notFound(reply));
   app.setErrorHandler((error: FastifyError, _request, reply) => {
-    // An etcd tries again after 503; other errors carry a status of their own (413, 400).
+    // etcd retries after a 503. Other errors have their own status, such as 413 or 400.
     const code = error instanceof DiscoveryServiceError ? 503 : (error.statusCode ?? 500);
     return reply
       .code(code)
@@ -99,7 +99,7 @@ export function createService(options: ServiceOptions): FastifyInstance {
   return app;
 }
 
-/** Issues a token of a given name; the same again is fine, another size is an error. */
+/** Creates a token with the given name. Repeating the call is harmless, but a different size is an error. */
 export async function issueNamedToken(
   store: BackingStore,
   token: string,
@@ -184,7 +184,7 @@ async function handleToken(
     }
     forwarded = checked;
   }
-  // Put together anew from what was checked: nothing in a request can lead out of its token.
+  // Build the path from validated parts only, so that no request can reach keys outside its token.
   const below = isSize
     ? '/_config/size'
     : machine === undefined
@@ -200,8 +200,9 @@ type Checked =
   | { readonly ok: false; readonly code: number; readonly body: string };
 
 /**
- * A registration needs an issued token, a member id and a value that the others can parse; it never
- * overwrites another. Only registrations can be taken back. (--strict-compat checks nothing.)
+ * Validates a PUT or DELETE. A registration needs an existing token, a member ID and a value that
+ * other members can parse, and never overwrites another. Only registrations can be deleted.
+ * --strict-compat skips these checks.
  */
 async function checkChange(
   store: BackingStore,

@@ -1,4 +1,5 @@
-// The page of a token for people: seats, who is missing, who came too late, and what that means.
+// Renders a token's HTML page: which members have registered, how many are missing, which came too
+// late, and what that means.
 import type { Seat } from './tokens.js';
 import { seatsOf } from './tokens.js';
 

@@ -1,31 +1,32 @@
-// Tokens as facts: what one may look like, where it lives in the store, what its seats mean. Pure.
+// Pure functions for tokens: their syntax, their location in the store, and which registrations
+// form the cluster.
 
-/** Where the original keeps its tokens, below /v2/keys. */
+/** The key prefix under which the original service stores tokens. */
 export const registryPath = '/_etcd/registry';
 
-/** 32 lower-case hex digits: what /new gives, and all that the original accepts. */
+/** 32 lowercase hex digits, which is what /new issues and all that the original accepts. */
 const strictToken = /^[0-9a-f]{32}$/;
 const looseToken = /^[A-Za-z0-9_-]{1,64}$/;
 const memberId = /^[0-9a-f]{1,16}$/;
 
-/** Paths of the service itself; a token of such a name could never be asked for. */
+/** The service's own paths. A token with one of these names could never be requested. */
 const ownPaths = ['new', 'health', 'metrics'];
 
 export function isToken(text: string, strict: boolean): boolean {
   return (strict ? strictToken : looseToken).test(text) && !ownPaths.includes(text);
 }
 
-/** What may follow a token in a path: one segment, also after decoding, and no step upwards. */
+/** Whether decoded text is a single path segment that cannot lead to a parent directory. */
 export function isSegment(text: string): boolean {
   return text !== '' && text !== '.' && text !== '..' && !text.includes('/');
 }
 
-/** A registration's key: a member id in hex. */
+/** Whether text is a hexadecimal member ID, as used for a registration's key. */
 export function isMemberId(text: string): boolean {
   return memberId.test(text);
 }
 
-/** `name=url[,name=url]`, which every member of a cluster must be able to parse. */
+/** Whether a value has the form `name=url[,name=url]`, which every member must be able to parse. */
 export function isRegistration(value: string): boolean {
   return value.split(',').every((pair) => /^[^=,]+=https?:\/\/[^,/]+:\d+\/?$/.test(pair));
 }
@@ -36,7 +37,7 @@ export type SizeResult =
 
 const sizeMax = 100n;
 
-/** The size in /new: a Go int; ours also demands one that a cluster can have. */
+/** Parses the size parameter of /new as a Go int. Unless `strict`, it must also be a plausible cluster size. */
 export function parseSize(text: string | undefined, strict: boolean): SizeResult {
   if (text === undefined || text === '') return { ok: true, size: 3n };
   if (!/^[+-]?\d+$/.test(text)) {
@@ -55,7 +56,7 @@ export function parseSize(text: string | undefined, strict: boolean): SizeResult
 
 export type Seat = { readonly id: string; readonly value: string; readonly createdIndex: number };
 
-/** Who has a seat, who came too late, and how many are still to come. */
+/** Splits registrations into the cluster's members and those that came too late, and counts the missing ones. */
 export function seatsOf(
   size: number,
   registrations: readonly Seat[],

@@ -1,4 +1,4 @@
-// A store behind the service that fails: what an etcd that boots sees of it.
+// Tests what a bootstrapping etcd sees when the backing store fails.
 import type { RequestListener } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -8,7 +8,10 @@ import type { FakeStore } from './support/world.js';
 
 const token = 'a'.repeat(32);
 
-/** A store that says at once that it is one, as every start of a service asks; `handle` does the rest. */
+/**
+ * Starts a fake store that answers the service's startup check immediately, and passes other
+ * requests to `handle`.
+ */
 const storeThat = (handle: RequestListener): Promise<FakeStore> =>
   fakeStore((request, response) => {
     if (request.url === '/v2/keys') response.end('{}');

@@ -1,4 +1,4 @@
-// The command line.
+// Tests of the command line.
 import { expect, it } from 'vitest';
 import { readServiceConfig } from '../src/config.js';
 

@@ -1,4 +1,5 @@
-// Debian's etcd with our service: as the members that boot through it, and as the store behind it.
+// Tests the service with Debian's etcd, both as the members that bootstrap through it and as its
+// backing store.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';

@@ -1,11 +1,11 @@
-// The routes, over the service's own store: tokens, registrations, waits, and what is refused.
+// Tests the routes against the embedded store: tokens, registrations, long polls and rejected requests.
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { freePort } from '@corral/kit/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ask, newToken, open, register, service, tempDir } from './support/world.js';
 
-/** All tests share one service that need nothing but a token of their own. */
+/** Tests that need only their own token share this service. */
 let url: string;
 beforeAll(async () => {
   const undo: (() => void | Promise<void>)[] = [];

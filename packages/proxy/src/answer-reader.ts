@@ -1,11 +1,11 @@
-// The answers of members, read as they come. (RFC 9112, 6 and 7.1)
+// Incrementally parses the HTTP responses of members (RFC 9112, sections 6 and 7.1).
 import { CodedError } from '@corral/kit';
 
 export class AnswerError extends CodedError<'E_PROXY_ANSWER'> {}
 
-/** What one piece of an answer brings. */
+/** The result of parsing one chunk of a response. */
 export type Piece = {
-  /** Once, with the piece that completes it. */
+  /** Present only in the chunk that completes the head. */
   readonly head: AnswerHead | undefined;
   readonly body: Buffer;
   readonly isOver: boolean;
@@ -13,13 +13,13 @@ export type Piece = {
 
 export type AnswerHead = {
   readonly status: number;
-  /** Header lines, each with its end, without those that concern one connection. */
+  /** The header lines, each ending in CRLF, without hop-by-hop headers. */
   readonly lines: string;
   /** Content-Length, if there is one. */
   readonly length: string | undefined;
 };
 
-/** Headers of one connection only. (RFC 9110, 7.6.1) */
+/** Headers that apply to a single connection and are not forwarded (RFC 9110, 7.6.1). */
 export const hopByHop: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',
@@ -33,30 +33,30 @@ export const hopByHop: ReadonlySet<string> = new Set([
   'upgrade',
 ]);
 
-/** Whether a member may have said that it knows no such path: the length is that of Go's text. */
+/** Whether the response may be Go's "404 page not found" for an unknown path, judging by its status and length. */
 export function mayLackPath({ status, length }: AnswerHead): boolean {
   return status === 404 && length === String('404 page not found\n'.length);
 }
 
 const headEnd = Buffer.from('\r\n\r\n');
 const headBytesMax = 1024 * 1024;
-/** An answer of its own comes behind such a head. (RFC 9110, 15.2) */
+/** An interim (1xx) response is followed by the final response (RFC 9110, 15.2). */
 const interim = /^HTTP\/1\.1 1(?!01)\d\d(?: |\r)/;
 const statusLine = /^HTTP\/1\.([01]) ([2-5]\d\d)(?: .*)?$/;
-/** Node's server takes no other characters either. */
+/** Node's server accepts the same characters. */
 const headerLine = /^([!#$%&'*+.^_`|~\w-]+):[\t -~\x80-\xff]*$/;
 const chunkLine = /^([0-9a-f]{1,12})[ \t]*(?:;[^\r\n]*)?$/i;
 const noBytes: Buffer = Buffer.alloc(0);
 const lineFeed = 10;
 
-/** Reads the answer to one request. */
+/** Parses the response to one request. */
 export class AnswerReader {
-  /** What followed its last byte. */
+  /** The bytes that followed the end of the response. */
   rest = noBytes;
   readonly #hasBody: boolean;
   #begun = noBytes;
   #hasHead = false;
-  /** Bytes of the body that are to come. Infinity: until the connection ends. */
+  /** The number of body bytes still to come, or Infinity if the body lasts until the connection closes. */
   #left = 0;
   #chunks: Chunks | undefined;
   #keeps = true;
@@ -65,17 +65,17 @@ export class AnswerReader {
     this.#hasBody = method !== 'HEAD';
   }
 
-  /** It has come to its end if the connection ends now. */
+  /** Whether closing the connection marks the end of the response. */
   get isEndless(): boolean {
     return this.#left === Infinity;
   }
 
-  /** The connection can carry another request. */
+  /** Whether the connection can be reused for another request. */
   get keeps(): boolean {
     return this.#keeps;
   }
 
-  /** Throws AnswerError for what is no answer. */
+  /** Throws `AnswerError` if the bytes are not a valid response. */
   read(bytes: Buffer): Piece {
     if (this.#hasHead) return this.#readBody(undefined, bytes);
     const all = this.#begun.length === 0 ? bytes : Buffer.concat([this.#begun, bytes]);
@@ -145,14 +145,14 @@ export class AnswerReader {
   }
 }
 
-/** A chunked body. */
+/** Decodes a body in chunked transfer encoding. */
 class Chunks {
-  /** What comes next: the size of a chunk, its bytes, the end of its line, or what follows the last one. */
+  /** What is expected next: a chunk's size, its data, the CRLF after the data, or the trailer. */
   #next: 'size' | 'bytes' | 'end' | 'trailer' = 'size';
   #left = 0;
   #line = '';
 
-  /** What `bytes` hold of the body, and where in them it ends, if it does. */
+  /** Returns the body data in `bytes`, and the offset at which the body ends if it ends there. */
   read(bytes: Buffer): { readonly body: Buffer; readonly end: number | undefined } {
     const pieces: Buffer[] = [];
     let end: number | undefined;
@@ -179,7 +179,7 @@ class Chunks {
     return { body: pieces.length > 1 ? Buffer.concat(pieces) : first, end };
   }
 
-  /** True for the last line. */
+  /** Returns true if this is the last line of the body. */
   #takes(line: string): boolean {
     if (this.#next === 'trailer') return line === '';
     if (this.#next === 'end') {
@@ -195,13 +195,13 @@ class Chunks {
   }
 }
 
-/** The headers that a Connection header names. */
+/** Returns the header names that a Connection header lists. */
 export function namesIn(connection: string | undefined): readonly string[] {
   if (connection === undefined) return [];
   return connection.split(',').map((name) => name.trim().toLowerCase());
 }
 
-/** Header lines without those that a Connection header names. */
+/** Removes the headers that a Connection header lists. */
 function without(lines: string, named: readonly string[]): string {
   const names = named.filter((name) => name !== 'close' && !hopByHop.has(name));
   if (names.length === 0) return lines;

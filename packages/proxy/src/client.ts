@@ -1,5 +1,6 @@
-// The two sorts of clients. Node's server reads any request. Whole, plain ones on keys, which are nearly all
-// load, are read in front of it, which costs less. forward.ts treats both the same.
+// The two kinds of client. `NodeClient` goes through Node's server, which can parse any request.
+// `FastPathClient` bypasses that server, at lower cost, for the complete and simple key requests
+// that make up nearly all load. forward.ts treats both alike.
 import { STATUS_CODES } from 'node:http';
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -18,11 +19,11 @@ export type WholeRequest = {
 export interface Client {
   readonly address: string;
   readonly isGone: boolean;
-  /** Called when it leaves before it has its answer. */
+  /** Called if the client disconnects before it has received its response. */
   onGone: (() => void) | undefined;
-  /** Passes a part of the answer on. False: the next one has to wait until `onDrain` is called. */
+  /** Writes a chunk of the response. If it returns false, the next chunk must wait until `onDrain` is called. */
   pass(piece: Piece, go: () => void): boolean;
-  /** The answer does not come to its end. */
+  /** Closes the connection because the response cannot be completed. */
   breakOff(): void;
 }
 
@@ -45,7 +46,7 @@ export class NodeClient implements Client {
     const response = this.#response;
     if (head !== undefined) response.writeHead(head.status, pairsOf(head.lines));
     if (isOver) {
-      // As text it leaves in one piece with the head.
+      // Passing a string makes Node send the body in the same write as the head.
       response.end(body.toString('latin1'), 'latin1');
       return true;
     }
@@ -63,7 +64,7 @@ export class NodeClient implements Client {
   }
 }
 
-/** Names and values in turn. */
+/** Converts header lines to a flat list of alternating names and values. */
 function pairsOf(lines: string): string[] {
   return lines.split('\r\n').flatMap((line) => {
     const colon = line.indexOf(':');
@@ -73,16 +74,19 @@ function pairsOf(lines: string): string[] {
 
 export type PlainService = {
   readonly clients: Connections;
-  /** Writes are not taken here: they are refused elsewhere. */
+  /** If set, writes skip the fast path, and are rejected by the regular handler. */
   readonly isReadonly: boolean;
-  /** Connections end with their answer. */
+  /** If set, each connection closes after its current response. */
   isClosing: boolean;
   readonly answer: (request: WholeRequest, client: Client) => void;
 };
 
 const requests = new WholeRequests();
 
-/** A connection. What it sends while a request is on its way stays in its socket. */
+/**
+ * A client connection on the fast path. Data that arrives while a request is in flight stays in the
+ * socket's buffer.
+ */
 export class PlainClient implements Client {
   readonly address: string;
   isGone = false;
@@ -94,7 +98,7 @@ export class PlainClient implements Client {
   #isChunked = false;
   #isLast = false;
 
-  /** Serves `socket`, behind `firstBytes`, until something comes that `toNodeServer` has to take over. */
+  /** Serves `socket`, starting with `firstBytes`, until a request arrives that must go to `toNodeServer`. */
   constructor(
     service: PlainService,
     socket: Socket,
@@ -153,12 +157,15 @@ export class PlainClient implements Client {
     return `${text}Connection: ${this.#isLast ? 'close' : 'keep-alive'}\r\n\r\n`;
   }
 
-  /** An answer is written; `isFlushed`: the system has taken all of it. */
+  /**
+   * Called after a response has been written. `isFlushed` says whether the socket accepted it
+   * without backpressure.
+   */
   #goOn(isRead: boolean): void {
     const socket = this.#socket;
     this.#isAsking = false;
     if (this.#isLast) {
-      // Whatever else was asked is not taken.
+      // Ignore any further requests.
       socket.off('data', this.#onData);
       socket.destroySoon();
     }
@@ -179,7 +186,7 @@ export class PlainClient implements Client {
   }
 
   readonly #onEnd = (): void => {
-    // Who says no more has most likely gone, as Node's server sees it.
+    // Like Node's server, treat a client that half-closes as disconnected.
     this.#onLeft();
     this.#socket.end();
   };

@@ -1,4 +1,4 @@
-// The command line of etcd-proxy: the flags and ETCD_* variables of etcd2 that concern a proxy.
+// The command line of etcd-proxy: those flags and ETCD_* variables of etcd2 that apply to a proxy.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -28,7 +28,7 @@ function group(title: string, rows: readonly Row[]): readonly Flag[] {
   return rows.map(([name, kind, fallback, help]) => ({ name, kind, fallback, help, group: title }));
 }
 
-/** The usual flags of members are accepted, since members and proxies often get the same command line. */
+/** Common member flags are accepted, because members and proxies often get the same command line. */
 const memberFlags = (
   [
     ['advertise-client-urls', 'urls'],
@@ -120,7 +120,7 @@ export const etcdProxy: Program = {
 
 export type ProxyConfig = Readonly<ReturnType<typeof convert>>;
 
-/** The configuration, or the text and exit code for help, the version and invalid flags. */
+/** Returns the configuration, or the output and exit code for help, the version and invalid flags. */
 export function readProxyConfig(
   words: readonly string[],
   environment: Environment,
@@ -154,7 +154,10 @@ function convert(collected: Collected) {
   };
 }
 
-/** etcd2 would start as a member in the first case, and wait for one on localhost in the second. */
+/**
+ * Rejects a member's data directory, with which etcd2 would start as a member, and a missing
+ * cluster, for which etcd2 would wait on localhost.
+ */
 function checkStart({ dataDir, initialCluster, discovery, discoverySrv }: ProxyConfig): void {
   if (existsSync(join(dataDir, 'member'))) {
     throw new Refused(

@@ -1,5 +1,5 @@
-// Where the members are: peer URLs, remembered in DATA/proxy/cluster, and the client URLs that the
-// members advertise, asked for on a peer port at every refresh. (etcd 2.3, etcdmain proxy)
+// Tracks where the members are. Their peer URLs are saved in DATA/proxy/cluster, and each refresh
+// fetches their advertised client URLs from a peer port (etcd 2.3, etcdmain proxy).
 import {
   closeSync,
   existsSync,
@@ -20,25 +20,28 @@ const fileBytesMax = 1024 * 1024;
 export class ProxyError extends CodedError<'E_PROXY_DATA' | 'E_PROXY_LISTEN'> {}
 
 const fetchTimeoutMs = 10_000;
-/** While no endpoint is known, or a member has not said yet where its clients go. */
+/** The refresh interval while no endpoint is known, or a member has not published its client URLs yet. */
 const impatientMs = 100;
-/** After an endpoint failed: the membership may have changed. At most this often. */
+/**
+ * The refresh delay after an endpoint fails, since the membership may have changed. Also limits how
+ * often failures cause a refresh.
+ */
 const afterFailureMs = 500;
 
 export type DirectoryOptions = {
   readonly dataDir: string;
-  /** From flags or discovery; what the data directory remembers wins. */
+  /** The peer URLs from flags or discovery. Those saved in the data directory take precedence. */
   readonly peerUrls: readonly string[];
   readonly refreshIntervalMs: number;
   readonly endpoints: Endpoints;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly dialling: Dialling;
-  /** Client URLs that lead back to this proxy. */
+  /** Whether a client URL points back to this proxy. */
   readonly isOwn: (url: string) => boolean;
 };
 
-/** Where a proxy remembers the peer URLs. */
+/** The file in which a proxy saves the peer URLs. */
 export function peersFile(dataDir: string): string {
   return join(dataDir, 'proxy', 'cluster');
 }
@@ -49,7 +52,7 @@ export class Directory {
   #peerUrls: readonly string[];
   #clusterId: string | undefined;
   #timer: Timer | undefined;
-  /** Some member of the last list has published no client URL yet. */
+  /** Whether a member in the latest list has not published a client URL yet. */
   #incomplete = false;
   #soon = false;
   readonly #examined = new Set<string>();
@@ -63,13 +66,13 @@ export class Directory {
     this.#remember(this.#peerUrls);
   }
 
-  /** Asks once now, then at every interval. */
+  /** Refreshes now, and then periodically. */
   async start(): Promise<void> {
     await this.refresh();
     this.#schedule();
   }
 
-  /** Asks the peers for the members. What is known stays when none answers. Never rejects. */
+  /** Fetches the member list from the peers. Keeps the current list if no peer responds. Never rejects. */
   async refresh(): Promise<void> {
     const { dialling, endpoints, logger } = this.#options;
     const { signal } = this.#closing;
@@ -107,7 +110,7 @@ export class Directory {
     try {
       this.#remember(peerUrls);
     } catch (error) {
-      // The members are known all the same; the next change is written again.
+      // The proxy still has the members in memory, and tries to save again at the next change.
       logger.error('proxy: cannot save the peer list', { error: errorMessage(error) });
     }
   }
@@ -123,7 +126,10 @@ export class Directory {
     return false;
   }
 
-  /** A member answered a client "404 page not found": tells once whether it serves none at all. */
+  /**
+   * Called when a member responds with "404 page not found". Checks once per URL whether the member
+   * lacks the v2 API, and logs the reason.
+   */
   async examine(url: string): Promise<void> {
     if (this.#examined.has(url)) return;
     this.#examined.add(url);
@@ -138,7 +144,7 @@ export class Directory {
     if (why !== undefined) logger.error('proxy: a member cannot serve clients', { url, why });
   }
 
-  /** An endpoint failed: look for the members soon instead of at the next interval. */
+  /** Schedules an early refresh because an endpoint has failed. */
   refreshSoon(): void {
     if (this.#closing.signal.aborted || this.#soon) return;
     this.#soon = true;
@@ -162,11 +168,11 @@ export class Directory {
     });
   }
 
-  /** Undefined when there is nothing, or an empty list, which would leave the proxy blind. */
+  /** Returns undefined if there is no file, or if its list is empty and would leave the proxy without peers. */
   #remembered(): readonly string[] | undefined {
     if (!existsSync(this.#file)) return undefined;
     try {
-      // etcd's own reader ignores the case of names, too.
+      // Match the field name case-insensitively, as etcd does.
       const parsed: unknown = JSON.parse(decodeText(readLimitedSync(this.#file, fileBytesMax)));
       const fields = Object.entries((parsed ?? {}) as Readonly<Record<string, unknown>>);
       const urls = fields.find(([name]) => name.toLowerCase() === 'peerurls')?.[1];

@@ -1,6 +1,6 @@
-// Which member gets a request: pure bookkeeping. A failed endpoint is set aside for a while, also
-// across refreshes; a refresh that found nothing changes nothing; the order rotates, so that members
-// share the load.
+// Chooses the member for each request, without doing any I/O. The order rotates so that members
+// share the load. A failed endpoint is skipped for a while, even across refreshes. A refresh that
+// finds no endpoints is ignored.
 
 type Endpoint = { readonly url: string; unavailableUntil: number };
 
@@ -17,7 +17,10 @@ export class Endpoints {
     return this.#list.length;
   }
 
-  /** Takes the members' client URLs; an empty list keeps what is known. Gives the new number. */
+  /**
+   * Replaces the endpoints with the members' client URLs, unless `urls` is empty. Returns the
+   * number of endpoints.
+   */
   refresh(urls: readonly string[]): number {
     if (urls.length === 0) return this.#list.length;
     const known = new Map(this.#list.map((endpoint) => [endpoint.url, endpoint]));
@@ -25,7 +28,10 @@ export class Endpoints {
     return this.#list.length;
   }
 
-  /** Endpoints that may be tried at `now` (monotonic ms): `preferred`, or the one whose turn it is, first. */
+  /**
+   * Returns the endpoints to try at `now` (monotonic ms). The list starts with `preferred` if that
+   * is available, and otherwise with the next in the rotation.
+   */
   available(now: number, first?: string): readonly string[] {
     const urls = this.#list
       .filter((endpoint) => endpoint.unavailableUntil <= now)
@@ -36,7 +42,7 @@ export class Endpoints {
     return [...urls.slice(at), ...urls.slice(0, at)];
   }
 
-  /** Without taking a turn, for display. */
+  /** Returns the available endpoints for display, without advancing the rotation. */
   list(now: number): readonly string[] {
     return this.#list
       .filter((endpoint) => endpoint.unavailableUntil <= now)

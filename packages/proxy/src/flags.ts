@@ -1,4 +1,4 @@
-// The `--proxy*` flags. Every etcd2 loads this file, so it imports nothing of the proxy itself.
+// The `--proxy*` flags. Every etcd2 process loads this file, so it imports none of the proxy's code.
 import type { Flag, Settings } from '@corral/server-kit';
 
 function milliseconds(name: string, fallback: string, help: string): Flag {

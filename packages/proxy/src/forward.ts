@@ -1,6 +1,7 @@
-// One request through the proxy. Answers stream as they come. An endpoint that cannot be reached is
-// passed over; once bytes of a write have left, its outcome is unknown and it is not repeated (etcd's
-// own proxy repeats it). Reads go on to the next endpoint, also when one accepts and never answers.
+// Forwards one request to a member and streams the response back. Unreachable endpoints are
+// skipped. Once any bytes of a write have been sent, its outcome is unknown and it is not retried
+// (etcd's own proxy does retry it). Reads fail over to the next endpoint, even if a member accepts
+// the connection and never responds.
 import type { IncomingHttpHeaders } from 'node:http';
 import { pathForLog } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
@@ -14,33 +15,39 @@ import type { ProxyMetrics, RequestLine } from './proxy-metrics.js';
 
 export type ForwardOptions = {
   readonly endpoints: Endpoints;
-  /** An endpoint could not be used. */
+  /** Called when an endpoint has failed. */
   readonly onFailure: () => void;
-  /** An endpoint may not know the v2 API. */
+  /** Called when a response suggests that an endpoint lacks the v2 API. */
   readonly onMissingPath: (url: string) => void;
   readonly metrics: ProxyMetrics;
   readonly members: MemberConnections;
   readonly probes: Pick<Probes, 'allServe' | 'servingFirst'>;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** This proxy's mark in Via headers: a request that carries it has come round. */
+  /** Identifies this proxy in Via headers. A request that already contains it is in a forwarding loop. */
   readonly mark: string;
 };
 
-/** Of these a member gets others. The proxy has told the client to go on, and sends the body at once. */
+/**
+ * Headers that the proxy replaces or drops. Expect is dropped because the proxy has already sent
+ * 100 Continue, and forwards the body immediately.
+ */
 const rewritten = new Set(['via', 'x-forwarded-for', 'content-length', 'expect']);
-/** Until an answer begins: a member reads its own tree at once ... */
+/** The timeout until a response starts, for reads that a member serves immediately from its local store. */
 const readLimitMs = 5_000;
-/** ... and gives up on the cluster (writes, quorum reads) after 7 s (etcd: 5 s + two elections). */
+/**
+ * The same timeout for writes and quorum reads, which a member abandons after 7 s (etcd: 5 s plus
+ * two election timeouts).
+ */
 const clusterLimitMs = 10_000;
 
-/** Of the v3 API as JSON, these may wait for news, or for their turn. */
+/** The paths of the v3 JSON API that may block indefinitely, for example on events or a lock. */
 const waiting = /^\/v3[a-z]*\/(?:watch|lock|election|maintenance)/;
 
-/** A read of that API. */
+/** The read request of the v3 JSON API. */
 const range = /^\/v3[a-z]*\/kv\/range$/;
 
-/** Answers `client`; never rejects. */
+/** Forwards `request` and sends the response to `client`. Never rejects. */
 export async function forward(
   options: ForwardOptions,
   request: WholeRequest,
@@ -94,7 +101,7 @@ export async function forward(
   refuse(client, 502, refusals.noAnswer(tried));
 }
 
-/** Sets an endpoint aside for a while. */
+/** Logs an endpoint's failure and marks it unavailable for a while. */
 export function markFailed(
   { logger, metrics, endpoints, clock, onFailure }: ForwardOptions,
   request: RequestLine,
@@ -107,7 +114,7 @@ export function markFailed(
   onFailure();
 }
 
-/** What clients are told. `triedCount` members have failed. */
+/** The error messages for clients. `triedCount` is the number of members that failed. */
 const refusals = {
   nobody: 'proxy: zero endpoints currently available',
   noAnswer: (tried: number): string => `proxy: unable to get response from ${tried} endpoint(s)`,
@@ -120,7 +127,7 @@ type Exchange = {
   readonly url: string;
   readonly request: WholeRequest;
   readonly client: Client;
-  /** What the member is sent. */
+  /** The serialized request to send to the member. */
   readonly text: string;
   readonly startedAt: number;
 };
@@ -129,9 +136,9 @@ type Attempt =
   | { readonly kind: 'answered' }
   | {
       readonly kind: 'failed';
-      /** Bytes may have left. */
+      /** Whether any bytes of the request may have been sent. */
       readonly sent: boolean;
-      /** It is no sign that the member is down. */
+      /** Whether only the connection failed, which does not indicate that the member is down. */
       readonly stale: boolean;
       readonly reason: string;
     };
@@ -145,7 +152,7 @@ function tryEndpoint(exchange: Exchange, member: MemberConnection): Promise<Atte
       limitMs === undefined
         ? undefined
         : clock.setTimer(limitMs, () => member.leave(asker, `no response within ${limitMs} ms`));
-    // Nobody waits for the answer any more.
+    // Abandon the request if the client disconnects.
     client.onGone = () => member.leave(asker, 'the client closed the request prematurely');
     const goOn = (): void => member.resume();
     let isBegun = false;
@@ -159,7 +166,7 @@ function tryEndpoint(exchange: Exchange, member: MemberConnection): Promise<Atte
         if (mayLackPath(head)) onMissingPath(url);
       }
       if (!client.pass(piece, goOn) && !isOver) member.pause();
-      // A proxy that stops does not wait for the end of a watch.
+      // Resolve as soon as a watch has started, so that shutdown does not wait for it to end.
       if (isOver || (isBegun && limitMs === undefined)) resolve({ kind: 'answered' });
     };
     const onGone = (reason: string, stale: boolean): void => {
@@ -177,13 +184,16 @@ function tryEndpoint(exchange: Exchange, member: MemberConnection): Promise<Atte
   });
 }
 
-/** Whether a member answers at once, from its own tree. A password takes it a tenth of a second. */
+/**
+ * Whether a member can answer immediately from its local store. Requests with a password are
+ * excluded, because checking one takes about 100 ms.
+ */
 function isPlainRead({ method, url, headers }: WholeRequest): boolean {
   const isOfKeys = method === 'GET' && url.startsWith('/v2/keys') && !url.includes('?');
   return isOfKeys && headers.authorization === undefined;
 }
 
-/** How long an answer may take to begin; undefined for long polls. */
+/** The timeout for a response to start, or undefined for long polls. */
 function answerLimitMs({ method, url = '' }: RequestLine): number | undefined {
   if (waiting.test(url)) return undefined;
   if (method !== 'GET' && method !== 'HEAD') return clusterLimitMs;
@@ -195,7 +205,7 @@ function answerLimitMs({ method, url = '' }: RequestLine): number | undefined {
   return isOn('wait') ? undefined : readLimitMs;
 }
 
-/** What members are sent, one character a byte. */
+/** Serializes the request for a member, as a string with one character per byte. */
 function textOf({ method, url, headers, body }: WholeRequest, address: string, mark: string) {
   let lines = known.get(headers);
   if (lines === undefined) {
@@ -210,7 +220,10 @@ function textOf({ method, url, headers, body }: WholeRequest, address: string, m
   return body.length === 0 ? head : head + body.toString('latin1');
 }
 
-/** Of requests with the same head, which have one object of headers. */
+/**
+ * Serialized header lines. Fast-path requests with identical headers share one headers object,
+ * which serves as the key.
+ */
 const known = new WeakMap<IncomingHttpHeaders, string>();
 
 function linesOf(headers: IncomingHttpHeaders, body: Buffer): string {

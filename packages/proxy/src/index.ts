@@ -1,4 +1,4 @@
-// The names that other packages may use.
+// The public API of the proxy package.
 export { startProxy } from './proxy.js';
 export type { ProxyOptions, RunningProxy } from './proxy.js';
 export { ProxyError } from './directory.js';

@@ -1,4 +1,5 @@
-// The etcd-proxy process: what `etcd2 --proxy on` does, without the store. The entry point of the proxy image.
+// The etcd-proxy program, which is the entry point of the proxy image. It does what
+// `etcd2 --proxy on` does, without the store.
 import { beginProcess, configOrExit } from '@corral/server-kit';
 import { readProxyConfig } from './config.js';
 import { findPeers, runProxy } from './run-proxy.js';

@@ -1,6 +1,7 @@
-// Kept connections to members. What a member reads at once may share one: requests that come within one turn
-// of the event loop leave in one piece, and so do their answers. Writing to sockets is most of what a proxy
-// does. Every other request has a connection to itself.
+// A pool of keep-alive connections to members. Reads that a member answers immediately may be
+// pipelined on one connection. Those that arrive in the same event-loop iteration are sent in one
+// write, and so are their responses. This matters because socket writes are most of a proxy's work.
+// Every other request has a connection to itself.
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as tlsConnect } from 'node:tls';
@@ -9,31 +10,37 @@ import type { Clock, Dialling, Timer } from '@corral/kit';
 import { AnswerReader } from './answer-reader.js';
 import type { Piece } from './answer-reader.js';
 
-/** Waits for an answer. */
+/** Receives the response to one request. */
 export interface Asker {
   onPiece(piece: Piece): void;
-  /** No answer comes, or not to its end. `isStale`: that is no sign that the member is down. */
+  /**
+   * The response will not arrive, or not completely. `isStale` means that the failure does not
+   * indicate that the member is down.
+   */
   onGone(reason: string, isStale: boolean): void;
 }
 
 export type MemberConnectionsOptions = {
   readonly clock: Clock;
   readonly dialling: Dialling;
-  /** Longest wait for a connection; 0 = none. */
+  /** The timeout for establishing a connection, or 0 for none. */
   readonly dialTimeoutMs: number;
-  /** Longest stall while a request is written; 0 = none. */
+  /** The longest stall while writing a request, or 0 for no limit. */
   readonly writeTimeoutMs: number;
-  /** Longest stall while an answer is read; 0 = none, as long polls need it. */
+  /** The longest stall while reading a response, or 0 for no limit, which long polls need. */
   readonly readTimeoutMs: number;
 };
 
-/** More than so many idle ones to a member are ended. */
+/** The maximum number of idle connections per member. Any more are closed. */
 const idleMax = 128;
-/** So many requests share a connection. */
+/** The maximum number of requests that are pipelined on one connection. */
 const sharedMax = 16;
-/** An answer that takes longer has its connection to itself: the others are asked for on new ones. */
+/** If a pipelined response stalls for this long, the requests queued after it are retried on new connections. */
 const patienceMs = 100;
-/** Of a member whose machine is gone an idle connection hears nothing; the system asks. */
+/**
+ * Enables TCP keep-alive, because an idle connection would not otherwise notice that a member's
+ * machine is gone.
+ */
 const lasting = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 1_000 };
 
 export class MemberConnections {
@@ -46,22 +53,22 @@ export class MemberConnections {
     this.options = options;
   }
 
-  /** A connection that nobody uses: a kept one if that is allowed and there is one. */
+  /** Returns an unused connection: an idle one if `canReuse` is set and there is one, otherwise a new one. */
   take(url: string, isKept: boolean): MemberConnection {
     const idle = isKept ? this.#idle.get(url) : undefined;
     for (let kept = idle?.pop(); kept !== undefined; kept = idle?.pop()) {
-      // Its end may be known before it is told.
+      // A connection may already be dead before its 'close' event fires.
       if (kept.isAlive) return kept;
     }
     return new MemberConnection(url, this);
   }
 
-  /** The one that takes another read which its member answers at once. */
+  /** The connection whose current batch can take another pipelined read, if there is one. */
   get shared(): MemberConnection | undefined {
     return this.#shared?.isGathering === true ? this.#shared : undefined;
   }
 
-  /** A connection for such a read. */
+  /** Returns a connection for a read that may be pipelined. */
   share(url: string): MemberConnection {
     if (this.shared?.url === url) return this.shared;
     this.#shared = this.take(url, true);
@@ -94,12 +101,12 @@ export class MemberConnection {
   readonly url: string;
   readonly #all: MemberConnections;
   readonly #socket: Socket;
-  /** In the order of the answers. Without an asker: it has left since. */
+  /** The requests in flight, in response order. `listener` is undefined if the request was canceled. */
   readonly #asked: { asker: Asker | undefined; readonly answer: AnswerReader }[] = [];
   #patience: Timer | undefined;
   #isUp = false;
   #hasAnswered = false;
-  /** Why this side has ended it. */
+  /** The reason, if this side closed the connection. */
   #ended: string | undefined;
   #error: string | undefined;
 
@@ -135,17 +142,17 @@ export class MemberConnection {
     return this.#socket.writable;
   }
 
-  /** Bytes of a request may have left. */
+  /** Whether any bytes of a request may have been sent. */
   get hasSent(): boolean {
     return this.#isUp;
   }
 
-  /** Takes another request that shares it. */
+  /** Whether the current batch can take another request. */
   get isGathering(): boolean {
     return this.isAlive && this.#socket.writableCorked > 0 && this.#asked.length < sharedMax;
   }
 
-  /** What is asked within this turn of the event loop leaves at its end. */
+  /** Buffers the requests of this event-loop iteration, and sends them together at its end. */
   gather(): void {
     this.#socket.cork();
     setImmediate(() => {
@@ -154,14 +161,14 @@ export class MemberConnection {
     });
   }
 
-  /** `request`: one character a byte. */
+  /** Sends `request`, which is a string with one character per byte. */
   ask(asker: Asker, method: string, request: string): void {
     this.#asked.push({ asker, answer: new AnswerReader(method) });
     this.#socket.write(request, 'latin1');
     if (this.#socket.writableCorked === 0) this.#limitSilence();
   }
 
-  /** `listener` waits no more. If nobody else does, the connection ends. */
+  /** Cancels the request of `listener`. Closes the connection if no other request is waiting on it. */
   leave(asker: Asker, reason: string, isStale = false): void {
     const asked = this.#asked.find((one) => one.asker === asker);
     if (asked === undefined) return;
@@ -170,7 +177,10 @@ export class MemberConnection {
     asker.onGone(reason, isStale);
   }
 
-  /** A socket's time-out is that of its silence, whichever direction. */
+  /**
+   * Selects the write or the read timeout, because a socket has only one inactivity timeout for
+   * both directions.
+   */
   #limitSilence(): void {
     const socket = this.#socket;
     if (!this.#isUp) return;
@@ -183,7 +193,7 @@ export class MemberConnection {
     socket.write('', () => socket.setTimeout(readTimeoutMs));
   }
 
-  /** The asker takes no more now. */
+  /** Stops reading while the listener cannot accept more data. */
   pause(): void {
     this.#socket.pause();
   }
@@ -232,7 +242,7 @@ export class MemberConnection {
     this.#patience?.cancel();
     this.#patience = undefined;
     const isFree = this.#asked.length === 0;
-    // An answer may come before the member has read all.
+    // A response may arrive before the member has read the whole request.
     const isClean = rest.length === 0 && this.#socket.writableLength === 0;
     if (!keeps || (isFree && !isClean)) this.#socket.destroy();
     else if (isFree) {
@@ -255,7 +265,7 @@ export class MemberConnection {
   }
 }
 
-/** `protocols`: those that are offered over TLS, by their names there. */
+/** Connects to a member. `protocols` are the ALPN names to offer over TLS. */
 export function dial(url: string, dialling: Dialling, protocols: readonly string[] = []): Socket {
   const { protocol, hostname, port } = new URL(url);
   const { dialMap, secureContext } = dialling;

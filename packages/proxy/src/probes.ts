@@ -1,22 +1,23 @@
-// Which members hold their clients until their first quorum. A member does so only after a start, and its exit ends all
-// its connections: so "it serves" is true for as long as the connection that carried the probe stays open.
+// Finds out which members are holding client requests until their first quorum. A member does that
+// only after it starts, and its exit closes all its connections. A "serving" result therefore stays
+// valid for as long as the probe's connection stays open.
 import { memberProbePath, parseMemberProbe } from '@corral/kit';
 import { MemberConnections } from './member-connections.js';
 import type { Asker, MemberConnection, MemberConnectionsOptions } from './member-connections.js';
 
 const probeTimeoutMs = 1_000;
-/** Between two probes of a member that does not serve. */
+/** The interval between probes of a member that is not serving. */
 const probeIntervalMs = 500;
 
 type Finding =
   | { readonly kind: 'serves'; readonly connection: MemberConnection }
-  /** Also one that is silent: a real etcd holds the probe, too. */
+  /** Includes a member that does not respond, because a real etcd also holds the probe request. */
   | { readonly kind: 'holds'; readonly at: number }
-  /** The request finds that out itself, and marks the endpoint. */
+  /** The member is not marked here. The forwarded request fails too, and marks the endpoint. */
   | { readonly kind: 'unreachable' };
 
 export class Probes {
-  /** Apart from those of requests, which end when their clients leave. */
+  /** A separate pool, because the connections of forwarded requests close when their clients disconnect. */
   readonly #connections: MemberConnections;
   readonly #findings = new Map<string, Finding>();
   readonly #pending = new Map<string, Promise<void>>();
@@ -25,12 +26,15 @@ export class Probes {
     this.#connections = new MemberConnections(options);
   }
 
-  /** True nearly always: then a request needs no `sortServingFirst`. */
+  /** Nearly always true, in which case a request can skip `sortServingFirst`. */
   allServe(urls: readonly string[]): boolean {
     return urls.every((url) => this.#serves(url));
   }
 
-  /** Waits for probes of members whose state is unknown. Those that hold their clients are probed in the background. */
+  /**
+   * Moves the members that are holding requests to the end of `urls`, and probes them again in the
+   * background. Waits for probes of members whose state is unknown.
+   */
   async servingFirst(urls: readonly string[]): Promise<readonly string[]> {
     const now = this.#connections.options.clock.now();
     const probes: Promise<void>[] = [];
@@ -54,7 +58,7 @@ export class Probes {
     return finding?.kind === 'serves' && finding.connection.isAlive;
   }
 
-  /** Requests that come meanwhile share it. */
+  /** Concurrent callers share one probe. */
   #probe(url: string): Promise<void> {
     const probe =
       this.#pending.get(url) ??

@@ -1,9 +1,9 @@
-// What a proxy counts of its requests, under etcd's names. (etcd 2.3 documentation, metrics.md, proxy)
+// The proxy's request metrics, under etcd's names (etcd 2.3 documentation, metrics.md, proxy).
 import { Counter, Durations, doublingBounds, processFigures, renderFamily } from '@corral/kit';
 
 export type Dropped = 'zero_endpoints' | 'failed_sending_request' | 'failed_getting_response';
 
-/** What is known of any request. */
+/** The fields that every kind of request has. */
 export type RequestLine = {
   readonly method?: string | undefined;
   readonly url?: string | undefined;
@@ -22,13 +22,13 @@ export class ProxyMetrics {
     this.#received.add(`method="${method}"`);
   }
 
-  /** A member answered; `durationMs` until its head had come. */
+  /** Records a member's response. `durationMs` is the time until its head arrived. */
   handled({ method = '' }: RequestLine, status: number, durationMs: number): void {
     this.#handled.add(`method="${method}",code="${status}"`);
     this.#durations.add(durationMs, `method="${method}"`);
   }
 
-  /** An endpoint failed, or all of them did. */
+  /** Records that one endpoint, or all of them, failed. */
   dropped({ method = '' }: RequestLine, why: Dropped): void {
     this.#dropped.add(`method="${method}",proxying_error="${why}"`);
   }

@@ -1,4 +1,4 @@
-// The proxy as a server: listeners, local resources, everything else forwarded.
+// The proxy server. It opens the listeners, serves a few paths locally, and forwards everything else.
 import { createServer } from 'node:http';
 import type { IncomingMessage, Server, ServerOptions, ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
@@ -44,29 +44,29 @@ export type ProxyOptions = {
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;
-  /** Clients that may be connected; each may need a connection to a member as well. */
+  /** The maximum number of connected clients. Each may also need a connection to a member. */
   readonly clientsMax: number;
-  /** To members: every dialled host passes through it, and so do certificates. */
+  /** The address mapping and certificates for all connections to members. */
   readonly dialling: Dialling;
-  /** For https listen URLs. */
+  /** The certificates for https listen URLs. */
   readonly tls?: TlsFiles | undefined;
 };
 
 export type RunningProxy = {
   readonly urls: readonly string[];
   endpoints(): readonly string[];
-  /** Takes no new connections, lets requests in flight end for a moment, then ends everything. */
+  /** Stops accepting connections, waits briefly for requests in flight, then closes everything. */
   close(): Promise<void>;
 };
 
 const drainMs = 2_000;
 const headBytesMax = 1024 * 1024;
-/** Elsewhere a request for a WebSocket is answered as if it did not ask for one. */
+/** Only these paths support WebSockets. Others ignore the Upgrade header. */
 const ofGateway = /^\/v3[a-z]*\//;
-/** A form of 10 MiB and its encoding: what a member accepts. */
+/** What a member accepts: a 10 MiB form plus its encoding overhead. */
 const bodyBytesMax = 11 * 1024 * 1024;
 
-/** Rejects with ProxyError when an address or the data directory cannot be used. */
+/** Rejects with `ProxyError` if a listen address or the data directory cannot be used. */
 export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   const { clock, logger } = options;
   const servers: Server[] = [];
@@ -107,7 +107,7 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   };
 }
 
-/** Who connects is counted, and read in front of Node's server. */
+/** Counts each connection, and parses its requests before Node's HTTP server sees them. */
 function admit(server: Server, clients: Connections, { plain, protocols }: Requests): void {
   const isTls = isSecure(server);
   if (isTls) server.on('connection', (socket: Socket) => clients.add(socket));
@@ -129,7 +129,7 @@ type Parts = {
   readonly probes: Probes;
 };
 
-/** The requests of all listeners. */
+/** Handles the requests of all listeners. */
 class Requests {
   readonly #options: ProxyOptions;
   readonly #parts: Parts;
@@ -162,7 +162,7 @@ class Requests {
     };
     this.protocols = new Protocols(0, (socket) => parts.clients.keep(socket));
     this.protocols.serve((socket, firstBytes, toNode) => {
-      // Nobody can tell reads from writes here.
+      // A read-only proxy cannot tunnel HTTP/2, because it cannot tell reads from writes in a tunnel.
       if (options.mode === 'readonly') giveToNode(socket, firstBytes, toNode);
       else void joinToMember(this.#forwarding, socket, firstBytes);
     });
@@ -189,10 +189,10 @@ class Requests {
     });
   };
 
-  /** The member agrees, or refuses. */
+  /** Tunnels the handshake to a member, which accepts or rejects it. */
   #joinWebSocket(request: IncomingMessage, response: ServerResponse): void {
     if (this.#options.mode === 'readonly') {
-      // Nobody can tell reads from writes here.
+      // Reads cannot be told from writes in a tunnel.
       response.writeHead(501, { 'Content-Length': 0 });
       response.end();
       return;
@@ -213,7 +213,10 @@ class Requests {
     }
   }
 
-  /** /metrics, the readonly filter, and the list of endpoints. */
+  /**
+   * Handles /metrics, writes to a read-only proxy, and the endpoint list. Returns false for a
+   * request that must be forwarded.
+   */
   #answerLocally(request: IncomingMessage, response: ServerResponse): boolean {
     const path = (request.url ?? '/').split('?')[0];
     if (path === '/metrics') {
@@ -236,7 +239,7 @@ class Requests {
     return true;
   }
 
-  /** Resolves when all that are forwarded have their answers, or at the end of their time. */
+  /** Resolves when all forwarded requests have their responses, or after `drainMs`. */
   async drain(): Promise<void> {
     const { clock } = this.#options;
     const deadline = clock.now() + drainMs;
@@ -258,8 +261,8 @@ function listen(
   { tls, mode }: ProxyOptions,
 ): Promise<Server> {
   const { hostname, port } = new URL(url.replace(/^https?:/, 'ws:'));
-  // Idle clients are kept, as Go's server does: a client that writes at the moment its connection is
-  // closed cannot know the outcome.
+  // Like Go's server, never close idle connections. A client that sends a write just as its
+  // connection closes cannot know the outcome.
   const limits = { maxHeaderSize: headBytesMax, requestTimeout: 0, keepAliveTimeout: 0 };
   const server = url.startsWith('https:')
     ? createSecure({ ...limits, ...protocolsOf[mode], noDelay: true }, handle, tls)
@@ -279,7 +282,7 @@ function listen(
   });
 }
 
-/** Offered over TLS. */
+/** The protocols that each mode offers over TLS. */
 const protocolsOf = {
   readwrite: { ALPNProtocols: ['h2', 'http/1.1'] },
   readonly: {},
@@ -305,7 +308,7 @@ function urlOf(server: Server): string {
   return `${isSecure(server) ? 'https' : 'http'}://${bracketed(address)}:${port}`;
 }
 
-/** A member that advertises this very listener would make the proxy talk to itself. */
+/** Whether `url` points to this listener. Forwarding to such a URL would make the proxy call itself. */
 function leadsTo(url: string, server: Server): boolean {
   const { address, port } = server.address() as AddressInfo;
   const target = new URL(url);

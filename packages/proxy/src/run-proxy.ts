@@ -1,4 +1,4 @@
-// From a configuration to a running proxy.
+// Starts a proxy from its configuration.
 import { existsSync } from 'node:fs';
 import { descriptorsMax, ownDescriptors } from '@corral/kit';
 import { discoveryOptions, initialClusterOf, openClientTls, openPeerTls } from '@corral/server-kit';
@@ -15,8 +15,9 @@ export type RunOptions = ServerContext & {
 const clientsMin = 16;
 
 /**
- * The peer URLs from the flags, DNS or the discovery service, which it waits for until the cluster is complete.
- * Empty if the data directory remembers some. Throws BootstrapError.
+ * Returns the peer URLs from the flags, DNS or the discovery service. With discovery, waits until
+ * the cluster is complete. Returns an empty list if the data directory has saved peers. Throws
+ * `BootstrapError`.
  */
 export async function findPeers(options: RunOptions): Promise<readonly string[]> {
   const { dataDir, discovery } = options.config;
@@ -27,8 +28,9 @@ export async function findPeers(options: RunOptions): Promise<readonly string[]>
 }
 
 /**
- * Serves until closed. `peerUrls` may be empty when the data directory remembers them. As in etcd
- * the pair and the CA of peers serve towards members, also on their client ports.
+ * Serves until closed. `peerUrls` may be empty if the data directory has saved peers. As in etcd,
+ * the peer certificate and CA are used for all connections to members, including those to client
+ * ports.
  */
 export async function runProxy(
   options: RunOptions,
@@ -52,7 +54,8 @@ export async function runProxy(
       dialTimeoutMs: config.proxyDialTimeoutMs,
       writeTimeoutMs: config.proxyWriteTimeoutMs,
       readTimeoutMs: config.proxyReadTimeoutMs,
-      // Where descriptors are few, a proxy serves few; etcd's starts then, too.
+      // With a low descriptor limit, serve fewer clients instead of failing. etcd's proxy also
+      // starts in that case.
       clientsMax: Math.max(clientsMin, Math.floor((descriptorsMax() - ownDescriptors) / 2)),
       clock,
       prng,

@@ -1,5 +1,6 @@
-// Connections of HTTP/2, which carry gRPC, and of WebSockets. Each is joined with one to a member, whose failures its
-// client sees as they are; the client's next connection goes to another member.
+// Tunnels HTTP/2 connections, which carry gRPC, and WebSocket connections. Each is piped to one
+// member, and the client sees that member's failures directly. The client's next connection goes to
+// another member.
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { resetConnection } from '@corral/kit';
@@ -8,14 +9,17 @@ import type { ForwardOptions } from './forward.js';
 import { dial } from './member-connections.js';
 import type { RequestLine } from './proxy-metrics.js';
 
-/** A member greets a client at once. One that is frozen lets the system accept connections, and says nothing. */
+/**
+ * A healthy member responds immediately. For a frozen one, the kernel still accepts connections,
+ * but no data arrives.
+ */
 const greetingMs = 5_000;
-/** Silence before the system asks whether a client lives. (etcd: 30 s) */
+/** The idle time before TCP keep-alive probes a client (etcd: 30 s). */
 const keepAliveMs = 30_000;
-/** How a connection of HTTP/2 is counted: by its first word, where others have their method. */
+/** Metrics count an HTTP/2 connection under the first word of its preface, in place of a method. */
 const preface: RequestLine = { method: 'PRI' };
 
-/** The head of a request that asks for a WebSocket, as its client sent it. */
+/** Rebuilds the head of a WebSocket request as the client sent it. */
 export function headOf({ method, url, rawHeaders }: IncomingMessage): Buffer {
   let text = `${method} ${url} HTTP/1.1\r\n`;
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) {
@@ -24,7 +28,7 @@ export function headOf({ method, url, rawHeaders }: IncomingMessage): Buffer {
   return Buffer.from(`${text}\r\n`, 'latin1');
 }
 
-/** Joins `client` with a member that can be reached; never rejects. `requestLine`: its request, if it is of HTTP/1.1. */
+/** Pipes `client` to the first reachable member. Never rejects. `requestLine` is given for HTTP/1.1 requests. */
 export async function joinToMember(
   options: ForwardOptions,
   client: Socket,
@@ -57,7 +61,7 @@ export async function joinToMember(
   client.destroy();
 }
 
-/** A connection to a member, or why there is none. */
+/** Resolves with a connection to the member, or with the reason why connecting failed. */
 function reach(
   { members, clock }: ForwardOptions,
   url: string,
@@ -77,12 +81,12 @@ function reach(
   });
 }
 
-/** What `from` says goes to `to`, at the pace of that one, and so does its end. */
+/** Pipes `from` to `to` with backpressure, and propagates a close or an error. */
 function join(from: Socket, to: Socket): void {
   if (from.destroyed) to.destroy();
   from.pipe(to);
   from.on('error', () => {
-    // TLS has no way to say it.
+    // A TLS socket cannot be reset.
     if ('encrypted' in to) to.destroy();
     else resetConnection(to);
   });

@@ -1,4 +1,4 @@
-// Where an answer ends, however its bytes are cut.
+// Tests that the parser finds the end of a response, however its bytes are split.
 import { seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { AnswerReader } from '../src/answer-reader.js';

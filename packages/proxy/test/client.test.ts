@@ -1,5 +1,5 @@
-// Requests that are read in front of Node's server, beside others: the same arrive, and the same answers come
-// back. An unknown header leads a request to Node's server.
+// Tests that the fast path and Node's server forward the same requests and return the same
+// responses. An unknown header sends a request through Node's server.
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
@@ -20,7 +20,7 @@ import {
   until,
 } from './support/world.js';
 
-/** Headers as they mean the same: order, case and the moment do not matter. */
+/** Normalizes a response for comparison, ignoring the order and case of headers and the Date header. */
 function meaning(answer: string): readonly string[] {
   const [head = '', ...body] = answer.split('\r\n\r\n');
   const [status = '', ...lines] = head.split('\r\n');
@@ -114,7 +114,8 @@ describe('a whole, plain request', () => {
     onTestFinished(() => void socket.destroy());
     socket.write('GET /v2/keys/a HTTP/1.1\r\nHost: x\r\n\r\n');
 
-    // Nobody reads. Without an end to what the proxy holds, all of it would come through.
+    // The client is not reading. If the proxy buffered without limit, the member could write
+    // everything.
     let quiet = 0;
     for (let before = 0; quiet < 50 && written < mebibytes; before = drains) {
       await systemClock.sleep(2);
@@ -227,7 +228,7 @@ it('a proxy behind another passes the same head on, with both in its way', async
     await client.heard('answer');
   }
 
-  // The probe of the far proxy is forwarded, too.
+  // The outer proxy's probe is forwarded too, so filter it out.
   const requests = upstream.seen.filter(({ url }) => url.startsWith('/v2/'));
   const ways = requests.map(({ headers }) => headers.via?.split(', ').length);
   expect(ways).toEqual([2, 1, 2]);

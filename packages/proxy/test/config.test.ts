@@ -1,4 +1,4 @@
-// The flags and variables of etcd-proxy.
+// Tests of etcd-proxy's flags and environment variables.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-// Where the members are: asked for on peer ports, remembered on disk in etcd's own form.
+// Tests how the proxy fetches the member list from peer ports, and saves it in etcd's file format.
 import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ManualClock, RecordingLog, refusingUrl } from '@corral/kit/testing';

@@ -1,4 +1,4 @@
-// Which member gets a request.
+// Tests how the member for a request is chosen.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Endpoints } from '../src/endpoints.js';

@@ -1,5 +1,5 @@
-// One request through the proxy: what arrives, what comes back, and what happens when a member or
-// the client fails in the middle.
+// Tests of forwarding: what the member receives, what the client gets back, and what happens when
+// either fails midway.
 import { connect } from 'node:net';
 import { refusingUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,5 @@
-// A member that holds its clients until its first quorum gets no request while another one serves.
+// Tests that a member which holds requests until its first quorum gets none while another member is
+// serving.
 import type { Socket } from 'node:net';
 import { expect, it } from 'vitest';
 import { Client } from './support/client.js';
@@ -7,7 +8,10 @@ import { ask, proxyTo, rawMember } from './support/world.js';
 const ok = (body: string): string =>
   `HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
 
-/** Responds with its name in any state, so that a request that goes astray shows at once. */
+/**
+ * Starts a fake member that responds with its name in any state, so that a misrouted request shows
+ * up immediately.
+ */
 async function store(name: string, serves: boolean | 'silent', port = 0) {
   const state = { serves, probes: 0 };
   const probed = (): string | undefined => {
@@ -18,7 +22,7 @@ async function store(name: string, serves: boolean | 'silent', port = 0) {
   return { state, ...(await rawMember(respond, { port, probed })) };
 }
 
-/** The members that four writes in a row reach. */
+/** Sends four requests in a row, and returns the names of the members that responded. */
 async function reached(url: string, method = 'PUT', path = '/v2/keys/a'): Promise<string> {
   const names = new Set<string>();
   for (let i = 0; i < 4; i += 1) names.add((await ask(url, path, { method })).text);

@@ -1,4 +1,4 @@
-// The proxy as a server: local resources, the readonly filter, members that fail and come back.
+// Tests of the proxy server: local paths, readonly mode, and members that fail and recover.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
@@ -109,7 +109,7 @@ describe('a time limit of zero', () => {
     const upstream = await named('a');
     const clock: Clock = {
       ...systemClock,
-      // Time that is over at once, before any connection can be up.
+      // Fire zero-delay timers immediately, before any connection can be established.
       setTimer(delayMs, callback, options) {
         if (delayMs > 0) return systemClock.setTimer(delayMs, callback, options);
         queueMicrotask(callback);
@@ -320,7 +320,7 @@ describe('time limits', () => {
     const asked = ask(patient.url, '/v2/keys/a?wait=true');
     await until(() => answers.length === 1);
 
-    // As long as a proxy with a limit waits, and that one began later.
+    // Wait until the proxy with a read timeout gives up on a request that started later.
     const cut = await ask(impatient.url, '/v2/keys/a?wait=true').catch((error: unknown) => error);
     answers[0]?.();
 

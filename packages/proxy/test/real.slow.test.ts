@@ -1,5 +1,5 @@
-// `etcd2 --proxy on` and `--proxy readonly` as processes in front of Debian's etcd, with etcd's own
-// client; and etcd's own proxy taking over our data directory.
+// Runs `etcd2 --proxy on` and `--proxy readonly` as processes in front of Debian's etcd, with the
+// real etcdctl. Also checks that etcd's own proxy can use our data directory.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';

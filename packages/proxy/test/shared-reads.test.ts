@@ -1,4 +1,5 @@
-// Reads that come at once share a connection to a member: no client pays for what another one does.
+// Tests that simultaneous reads are pipelined on one member connection, and that no client is
+// affected by another.
 import type { Socket } from 'node:net';
 import { silentLogger, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -9,12 +10,12 @@ import { MemberConnections } from '../src/member-connections.js';
 import { ProxyMetrics } from '../src/proxy-metrics.js';
 import { rawMember, until } from './support/world.js';
 
-/** Sends a request for each path within one turn of the event loop. */
+/** Sends a request for each path within one event-loop iteration. */
 function ask(url: string, paths: readonly string[], method = 'GET', headers = {}) {
   const clock = systemClock;
   const endpoints = new Endpoints(5_000);
   endpoints.refresh([url, 'http://127.0.0.1:1']);
-  // The next turn is that of `url`.
+  // Advance the rotation so that `url` comes next.
   endpoints.available(0);
   const limits = { dialTimeoutMs: 0, writeTimeoutMs: 0, readTimeoutMs: 0 };
   const members = new MemberConnections({
@@ -45,7 +46,7 @@ function ask(url: string, paths: readonly string[], method = 'GET', headers = {}
 const answerTo = (path: string, more = ''): string =>
   `HTTP/1.1 200 OK\r\n${more}Content-Length: ${path.length}\r\n\r\n${path}`;
 
-/** A member that gives the paths that come in one piece to `onBatch`. */
+/** Starts a fake member that calls `onBatch` with the key paths that arrive in each packet. */
 const piecewise = (act: (paths: readonly string[], socket: Socket) => void) =>
   rawMember((socket) => {
     socket.on('data', (bytes: Buffer) =>

@@ -1,4 +1,4 @@
-// Connections of HTTP/2 through the proxy: bytes, and how they end.
+// Tests tunneling of HTTP/2 and WebSocket connections: the bytes that pass, and how connections end.
 import { once } from 'node:events';
 import { connect as connectHttp2, createServer as createHttp2 } from 'node:http2';
 import type { ClientHttp2Session } from 'node:http2';
@@ -12,7 +12,7 @@ import { ask, named, proxyTo, rawMember, tempDir, until } from './support/world.
 
 const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
 
-/** A member that greets with its name, and then echoes. */
+/** Starts a fake member that sends its name and then echoes what it receives. */
 const greeter = (name: string, act: (socket: Socket) => void = () => undefined) =>
   rawMember((socket) => {
     socket.write(`<${name}>`);
@@ -20,7 +20,7 @@ const greeter = (name: string, act: (socket: Socket) => void = () => undefined) 
     act(socket);
   });
 
-/** A client that has said what one of HTTP/2 says first. */
+/** Connects a client and sends the HTTP/2 preface. */
 function begin(url: string): Client {
   const client = new Client(url);
   client.socket.write(preface);

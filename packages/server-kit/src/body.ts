@@ -1,10 +1,16 @@
-// Request bodies, collected as Buffers up to a limit.
+// Reads request bodies into Buffers, up to a limit.
 import type { IncomingMessage } from 'node:http';
 
-/** Many clients read a response only after they have sent everything, so a refusal waits for this much more. */
+/**
+ * How much of an oversized body is read before it is rejected. Many clients read the response only
+ * after they have sent the whole request.
+ */
 const surplusBytesMax = 64 * 1024 * 1024;
 
-/** The body, or undefined when it is larger than `bytesMax`; a limited rest is then read and dropped. */
+/**
+ * Returns the body, or undefined if it is larger than `bytesMax`. Up to `surplusBytesMax` of the
+ * excess is read and discarded.
+ */
 export function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer | undefined> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];

@@ -4,10 +4,10 @@ import { CodedError } from '@corral/kit';
 export type BootstrapErrorCode =
   /** The flags contradict each other. */
   | 'E_BOOTSTRAP_FLAGS'
-  /** The running cluster cannot be joined this way. */
+  /** The running cluster cannot be joined with these settings. */
   | 'E_JOIN'
-  /** Discovery failed for good. */
+  /** Discovery failed permanently. */
   | 'E_DISCOVERY';
 
-/** Ends the start: exit 1, with etcd's own words in the message. */
+/** Aborts startup with exit code 1. The message uses etcd's wording. */
 export class BootstrapError extends CodedError<BootstrapErrorCode> {}

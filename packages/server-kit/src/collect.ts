@@ -1,6 +1,6 @@
-// Where values come from: the command line before the environment before the default. Knows the
-// flags of etcd 0.4 that still stand for something, and says which value was wrong and where it
-// came from. (etcd 2.3, etcdmain/config.go and pkg/flags)
+// Collects flag values from the command line, then the environment, then the defaults. Supports the
+// etcd 0.4 flags that still have an equivalent. Errors name the invalid value and its source (etcd
+// 2.3, etcdmain/config.go and pkg/flags).
 import { isIP } from 'node:net';
 import {
   goFlagsMessage,
@@ -17,25 +17,26 @@ import { parseUrls } from './urls.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
+/** A flag's value and its source, such as "flag -name" or an environment variable. */
 export type Given = { readonly value: string; readonly where: string };
 
-/** Values by flag name, and which of them were given. */
+/** The value of every flag by name. `given` has the names of those that were set explicitly. */
 export type Collected = {
   readonly values: Map<string, string>;
   readonly given: ReadonlySet<string>;
   readonly warnings: string[];
-  /** Which variables count. */
+  /** Log messages that say which environment variables or configuration file were used. */
   readonly notices: readonly string[];
 };
 
 export type ConfigFile = {
   readonly path: string;
-  /** By names of flags. */
+  /** The values by flag name. */
   readonly values: ReadonlyMap<string, Given>;
   readonly warnings: readonly string[];
 };
 
-/** The process ends with this code and message (code 0: with help on standard output). */
+/** Makes the process exit with this code and message. With code 0, the message is help text for standard output. */
 export class Refused extends Error {
   readonly code: number;
 
@@ -45,17 +46,20 @@ export class Refused extends Error {
   }
 }
 
-/** A contradiction between flags: exit 1. */
+/** The error for flags that contradict each other, with exit code 1. */
 export function verifying(message: string, more = ''): Refused {
   return new Refused(1, `error verifying flags, ${message}. See 'etcd --help'.${more}`);
 }
 
-/** Something that is no flag or no value of one: exit 2. */
+/** The error for an unknown flag or an invalid value, with exit code 2. */
 function usage(program: Program, message: string, hint = ''): Refused {
   return new Refused(2, `${message}${hint}\n${usageText(program)}`);
 }
 
-/** Throws Refused. With a configuration file nothing else counts. */
+/**
+ * Resolves the value of every flag. If there is a configuration file, the command line and
+ * environment are ignored. Throws `Refused`.
+ */
 export function collect(
   program: Program,
   words: readonly string[],
@@ -106,14 +110,14 @@ export function collect(
   return { values, given: new Set(given.keys()), warnings, notices };
 }
 
-/** By older ones. */
+/** Maps each flag's former name to its current name. */
 function todaysNames({ flags }: Program): ReadonlyMap<string, string> {
   return new Map(
     flags.flatMap(({ name, formerly }) => (formerly === undefined ? [] : [[formerly, name]])),
   );
 }
 
-/** The file that the command line or the environment names, unless the version is asked for. */
+/** Returns the configuration file named on the command line or in the environment, unless `--version` is given. */
 export function configFileOf(
   program: Program,
   words: readonly string[],
@@ -123,7 +127,10 @@ export function configFileOf(
   return path === '' ? undefined : path;
 }
 
-/** One flag, before all are read; undefined where the version is asked for, or where the words cannot be read. */
+/**
+ * Reads a single flag ahead of full parsing. Returns undefined if `--version` is given or the
+ * command line is invalid.
+ */
 export function saidOf(
   name: string,
   program: Program,
@@ -184,10 +191,13 @@ function readWords(
   return raw;
 }
 
-/** Their URLs open something: a seat in the cluster, a proxy with its password. */
+/** These URLs are secrets: one admits a member to the cluster, and the other may contain a proxy password. */
 const secretFlags = ['discovery', 'discovery-proxy'];
 
-/** A variable counts when it is not empty and its flag was not given. Returns what etcd logs of it. */
+/**
+ * Adds each non-empty variable whose flag is not on the command line. Returns the notices that etcd
+ * logs about them.
+ */
 function addEnvironment(
   program: Program,
   environment: Environment,
@@ -233,7 +243,10 @@ function addEnvironment(
   return notices;
 }
 
-/** Also an empty one: etcd does not choose between the two. */
+/**
+ * Rejects a flag whose variable is also set, even to an empty value, because etcd does not choose
+ * between the two.
+ */
 function checkShadowed(onLine: ReadonlySet<string>, environment: Environment): void {
   const shadowed = [...onLine].find((name) => environment[variableOf(name)] !== undefined);
   if (shadowed === undefined) return;
@@ -244,13 +257,13 @@ function checkShadowed(onLine: ReadonlySet<string>, environment: Environment): v
   );
 }
 
-/** https when the side that the flag belongs to has certificates. (etcd 2.3, pkg/flags/urls.go) */
+/** Returns https if the flag's side (client or peer) has certificates (etcd 2.3, pkg/flags/urls.go). */
 function legacyScheme(name: string, raw: ReadonlyMap<string, unknown>): 'http' | 'https' {
   const prefix = name.startsWith('peer-') ? 'peer-' : '';
   return raw.has(`${prefix}cert-file`) && raw.has(`${prefix}key-file`) ? 'https' : 'http';
 }
 
-/** ip:port. (etcd 2.3, pkg/flags/ipaddressport.go) */
+/** Checks for the form ip:port (etcd 2.3, pkg/flags/ipaddressport.go). */
 function checkLegacyAddress(program: Program, { value, where }: Given): void {
   const [, ip, port] = /^([^:]*):(.*)$/.exec(value) ?? [];
   const why =
@@ -269,7 +282,7 @@ function badValue(program: Program, { value, where }: Given, why: string): Refus
   return where.startsWith('flag') ? usage(program, text) : new Refused(1, text);
 }
 
-/** With -addr alone etcd listens on that port of every address; with -peer-addr likewise. */
+/** With only -addr, etcd listens on that port on all addresses. The same applies to -peer-addr. */
 function listenWhereLegacyAdvertises(
   raw: ReadonlyMap<string, Given>,
   given: Map<string, Given>,

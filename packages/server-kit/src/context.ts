@@ -1,4 +1,4 @@
-// What a server gets from its process. Tests pass their own.
+// The dependencies that a server receives from its process. Tests inject their own.
 import type { Clock, DialMap, Logger, Prng } from '@corral/kit';
 import type { Names } from './srv.js';
 
@@ -7,9 +7,9 @@ export type ServerContext = {
   readonly prng: Prng;
   readonly logger: Logger;
   readonly dialMap: DialMap;
-  /** Certificates to trust for https: of discovery, and where no CA file is given. */
+  /** Returns the certificates to trust for https, used for discovery and when no CA file is given. */
   readonly trusted: () => readonly string[];
-  /** The DNS; default the system's. */
+  /** The DNS resolver. Defaults to the system's. */
   readonly names?: Names | undefined;
   readonly signal?: AbortSignal | undefined;
 };

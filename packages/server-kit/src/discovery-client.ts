@@ -1,8 +1,8 @@
-// The client side of discovery: register under the token, wait for the others. The requests, their
-// order and the texts are etcd's, so that real etcds and ours find each other. Better than the
-// original where that is invisible on the wire: a member that was killed while it waited goes on
-// waiting, members are counted by listing them anew, and a late-comer takes its key away again.
-// (etcd 2.3 documentation, dev-internal/discovery_protocol.md)
+// The discovery client, which registers under the token and waits for the other members. Its
+// requests, their order and its messages match etcd's, so that real etcd members and ours find each
+// other. It improves on the original where the protocol is unaffected: a member that was killed
+// while waiting resumes waiting, members are counted by listing them again, and a member that
+// arrives too late removes its key (etcd 2.3 documentation, dev-internal/discovery_protocol.md).
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { backoff, errorMessage } from '@corral/kit';
@@ -14,12 +14,12 @@ import type { DiscoveryAnswer, DiscoveryHttpOptions, DiscoveryRequest } from './
 import { BootstrapError } from './bootstrap-error.js';
 
 export type DiscoveryOptions = DiscoveryHttpOptions & {
-  /** Exactly as configured: ids hash it. */
+  /** The URL exactly as configured, because member and cluster IDs are hashed from it. */
   readonly url: string;
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly dataDir: string;
-  /** Where the registration is remembered until the member exists. */
+  /** The file that records the registration until the member has been created. */
   readonly stateFile: string;
   readonly clock: Clock;
   readonly prng: Prng;
@@ -28,7 +28,7 @@ export type DiscoveryOptions = DiscoveryHttpOptions & {
 };
 
 export type DiscoveryResult = {
-  /** `full`: its seats were taken before this member came. */
+  /** `full` means that the cluster was complete before this member arrived. */
   readonly kind: 'cluster' | 'full';
   readonly cluster: ReadonlyMap<string, readonly string[]>;
 };
@@ -45,7 +45,7 @@ type Listing = {
 };
 
 const requestTimeoutMs = 5_000;
-/** Services end a wait after a few minutes; one that is silent for longer is gone. */
+/** Discovery services end a long poll after a few minutes, so one that is silent for longer is considered down. */
 const waitTimeoutMs = 6 * 60_000;
 
 /** Registers the member `id` and waits until the cluster is complete. Throws BootstrapError. */
@@ -76,7 +76,7 @@ export async function joinDiscovery(
   }
 }
 
-/** What a proxy needs: waits until the cluster is complete, without registering. */
+/** Waits until the cluster is complete, without registering. Used by proxies. */
 export async function readDiscovery(
   options: DiscoveryOptions,
 ): Promise<ReadonlyMap<string, readonly string[]>> {
@@ -99,7 +99,7 @@ class DiscoveryClient {
     this.#pauses = backoff({ firstMs: 250, maxMs: 60_000, jitter: 0.2, prng });
   }
 
-  /** Size and registrations, in order of creation. */
+  /** Fetches the cluster size and the registrations, in order of creation. */
   async list(): Promise<Listing> {
     const query = 'quorum=false&recursive=false&sorted=false';
     const sizeAnswer = await this.#retry({
@@ -125,7 +125,7 @@ class DiscoveryClient {
     return { size, registrations, etcdIndex: answer.etcdIndex };
   }
 
-  /** Puts the own key; a key of ours that an earlier life of this process left counts as put. */
+  /** Creates this member's key. A key that an earlier run of this member created counts as success. */
   async register(id: string, value: string): Promise<void> {
     const { stateFile, url, dataDir } = this.#options;
     const remembered = await readFile(stateFile, 'utf8').catch(() => '');
@@ -153,7 +153,7 @@ class DiscoveryClient {
     this.#parse(answer);
   }
 
-  /** Takes the own key away: the cluster was complete before it came. */
+  /** Removes this member's key, because the cluster was complete before it registered. */
   async unregister(id: string): Promise<void> {
     await rm(this.#options.stateFile, { force: true });
     await this.#exchange({
@@ -163,7 +163,7 @@ class DiscoveryClient {
     }).catch(() => undefined);
   }
 
-  /** Returns when something changed below the token, or after an error and a pause. */
+  /** Returns when a key under the token changes, or after an error and a backoff delay. */
   async waitForMore({ registrations, size, etcdIndex }: Listing): Promise<void> {
     const missing = size - registrations.length;
     const found = `found ${registrations.length} peer(s)`;
@@ -171,7 +171,8 @@ class DiscoveryClient {
     const url = this.#url(`?recursive=true&wait=true&waitIndex=${etcdIndex + 1}`);
     try {
       const answer = await this.#exchange({ method: 'GET', url, timeoutMs: waitTimeoutMs });
-      // Whoever looks again at once, however often, must not be the one that keeps the service busy.
+      // Treat these responses as errors, so that the client backs off instead of flooding the
+      // service with requests.
       if (answer.status !== 200)
         throw new Error(`it responded to a watch with status ${answer.status}`);
       if (answer.etcdIndex === 0) throw new Error('its response has no X-Etcd-Index header');
@@ -180,7 +181,10 @@ class DiscoveryClient {
     }
   }
 
-  /** A time-out after an own PUT looks like somebody else's key: the value tells. */
+  /**
+   * After a PUT that timed out, the retry finds a key that looks like another member's. The value
+   * shows whether it is ours.
+   */
   async #isOwn(id: string, value: string): Promise<boolean> {
     const { stateFile } = this.#options;
     const state = await readFile(stateFile, 'utf8').catch(() => '');
@@ -191,7 +195,7 @@ class DiscoveryClient {
 
   #retried = false;
 
-  /** Repeats on connection errors and 5xx, for ever. */
+  /** Retries indefinitely on connection errors and 5xx responses. */
   async #retry(request: DiscoveryRequest): Promise<DiscoveryAnswer> {
     for (;;) {
       try {
@@ -224,12 +228,13 @@ class DiscoveryClient {
   }
 
   #url(suffix: string): string {
-    // A slash at the end counts for the id, and once for the path.
+    // The configured URL keeps its trailing slash, which affects the IDs, so avoid doubling it in
+    // the path.
     const { url } = this.#options;
     return url.endsWith('/') && suffix.startsWith('/') ? url + suffix.slice(1) : url + suffix;
   }
 
-  /** The etcd answer, or the error that it is. */
+  /** Parses an etcd response, and throws if it is an error. */
   #parse(answer: DiscoveryAnswer): EtcdAnswer {
     const parsed = parseAnswer(answer.body);
     if (parsed === undefined) {
@@ -261,7 +266,7 @@ class DiscoveryClient {
 type EtcdNode = {
   readonly key: string;
   readonly value?: string;
-  /** Text: indexes may be above 2^53. */
+  /** A string, because indexes may exceed 2^53. */
   readonly createdIndex?: string;
   readonly nodes?: readonly EtcdNode[];
 };

@@ -1,13 +1,13 @@
-// Requests to a discovery service. Only the settings of discovery count for its proxy; HTTP_PROXY does not, as
-// in etcd.
+// Sends requests to a discovery service. As in etcd, only the discovery settings select a proxy,
+// and HTTP_PROXY is ignored.
 import { httpExchange } from '@corral/kit/http';
 import type { DialMap } from '@corral/kit';
 
 export type DiscoveryHttpOptions = {
   readonly dialMap: DialMap;
-  /** Certificates to trust for https, asked for once. */
+  /** Returns the certificates to trust for https. Called only once. */
   readonly trusted: () => readonly string[];
-  /** host:port or URL of a proxy, perhaps with user and password. */
+  /** The proxy as host:port or a URL, optionally with a user and password. */
   readonly proxy: string | undefined;
 };
 
@@ -15,7 +15,7 @@ export type DiscoveryRequest = {
   readonly method: 'GET' | 'PUT' | 'DELETE';
   readonly url: string;
   readonly body?: string;
-  /** Milliseconds; undefined = none. */
+  /** No timeout if undefined. */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 };
@@ -30,7 +30,7 @@ const bytesMax = 1024 * 1024;
 const form = { 'Content-Type': 'application/x-www-form-urlencoded' };
 const words = { service: 'the discovery service', proxySetting: '-discovery-proxy ' };
 
-/** Rejects with the system's error, or an abort. */
+/** Rejects with the system error or the abort reason. */
 export async function discoveryExchange(
   { dialMap, trusted, proxy }: DiscoveryHttpOptions,
   { method, url, body, timeoutMs, signal: given }: DiscoveryRequest,

@@ -1,4 +1,5 @@
-// From bootstrap settings to the code that finds a cluster. That code is loaded on use: a restart needs none of it.
+// Connects the bootstrap settings to the code that finds a cluster. That code is loaded lazily,
+// because a restart does not need it.
 import { join } from 'node:path';
 import type { ServerContext } from './context.js';
 import type { DiscoveryOptions } from './discovery-client.js';
@@ -18,7 +19,7 @@ export type BootstrapConfig = {
 
 type Options = ServerContext & { readonly config: BootstrapConfig };
 
-/** The members from the SRV records of `-discovery-srv`, or else from `-initial-cluster`. */
+/** Returns the members from the SRV records of `-discovery-srv`, or else from `-initial-cluster`. */
 export async function initialClusterOf(
   options: Options,
 ): Promise<BootstrapConfig['initialCluster']> {

@@ -1,4 +1,5 @@
-// The names that other packages may use. The discovery and DNS clients have entries of their own, to load on use.
+// The public API of server-kit. The discovery and DNS clients have their own entry points, so that
+// they can be loaded lazily.
 export { readBody } from './body.js';
 export { BootstrapError } from './bootstrap-error.js';
 export { Refused, configFileOf, saidOf, verifying } from './collect.js';

@@ -1,11 +1,15 @@
-// The messages that are logged, and their form: one level for all, and other ones for packages by
-// -log-package-levels. Packages are etcd's names for the parts of a server. (etcd 2.3 documentation, configuration.md; capnslog)
+// Log levels and the console log format. There is one default level, which -log-package-levels
+// overrides for individual packages. Packages are etcd's names for the components of a server (etcd
+// 2.3 documentation, configuration.md; capnslog).
 import type { LogLevel } from '@corral/kit';
 
-/** The parts of this server that log, as etcd calls them. */
+/** The components of the server that log, under etcd's names for them. */
 export type LogPackage = 'etcdmain' | 'etcdserver' | 'rafthttp' | 'etcdhttp' | 'wal' | 'discovery';
 
-/** A line of JSON as `--log-format=console` has it: time, level, part, message and the rest, between tabs. */
+/**
+ * Converts a JSON log line to `--log-format=console`: time, level, package, message and the
+ * remaining fields, separated by tabs.
+ */
 export function consoleLine(json: string): string {
   const { time, level, pkg, msg, ...rest } = JSON.parse(json) as Readonly<Record<string, unknown>>;
   const fields = Object.keys(rest).length === 0 ? [] : [JSON.stringify(rest)];
@@ -15,7 +19,7 @@ export function consoleLine(json: string): string {
 
 const order: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
 
-/** Names of levels: whole, by their first letter, by number. (capnslog, ParseLevel) */
+/** A level may be given by its full name, its first letter or its number (capnslog, ParseLevel). */
 const levels: ReadonlyMap<string, LogLevel> = new Map([
   ...(['CRITICAL', 'C', 'ERROR', '0', 'E'] as const).map((name) => [name, 'error'] as const),
   ...(['1', 'WARNING', 'W'] as const).map((name) => [name, 'warn'] as const),
@@ -24,8 +28,8 @@ const levels: ReadonlyMap<string, LogLevel> = new Map([
 ]);
 
 /**
- * `etcdserver=WARNING,rafthttp=DEBUG`; `*` stands for all. A text that cannot be read counts as
- * none, with etcd's words for a warning.
+ * Parses a setting such as `etcdserver=WARNING,rafthttp=DEBUG`, where `*` means all packages.
+ * Invalid text yields no levels and a warning in etcd's wording.
  */
 export function parsePackageLevels(text: string): {
   readonly levels: ReadonlyMap<string, LogLevel>;
@@ -49,7 +53,7 @@ export function parsePackageLevels(text: string): {
   return { levels: found, warning: undefined };
 }
 
-/** The levels of a process; they can be set anew while it runs. */
+/** The log levels of a process, which can change at run time. */
 export class LogLevels {
   #all: LogLevel;
   #byPackage: ReadonlyMap<string, LogLevel>;
@@ -59,7 +63,7 @@ export class LogLevels {
     this.#byPackage = byPackage;
   }
 
-  /** From now on this level for every package, as /config/local/log has it in etcd. */
+  /** Sets one level for every package, like etcd's /config/local/log. */
   setAll(level: LogLevel): void {
     this.#all = level;
     this.#byPackage = new Map();

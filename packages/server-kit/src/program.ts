@@ -1,57 +1,60 @@
-// The parts of a program's command line. One table for each program reads the command line, the
-// environment and the configuration file, and prints the help.
+// Describes a program's flags. One table per program drives the parsing of the command line, the
+// environment and the configuration file, as well as the help text.
 
 export type FlagKind =
   | 'text'
-  /** Not below 0. */
+  /** A non-negative integer. */
   | 'number'
   | 'integer'
   | 'boolean'
-  /** As Go writes them: 5s, 1h30m. */
+  /** In Go's syntax, such as 5s or 1h30m. */
   | 'duration'
   | 'urls'
   | 'choice'
-  /** Names with true or false. */
+  /** Feature names, each set to true or false. */
   | 'features';
 
 export type Flag = {
   readonly name: string;
   readonly kind: FlagKind;
-  /** As it would be written on the command line. */
+  /** The default value, as it would be written on the command line. */
   readonly fallback: string;
   readonly help: string;
   readonly group: string;
-  /** Its name in an older version, which is taken, too. */
+  /** The flag's name in an older version, which is also accepted. */
   readonly formerly?: string;
   readonly choices?: readonly string[];
   /** For the kind `features`: throws if the value is invalid. */
   readonly check?: (value: string) => unknown;
-  /** Why it makes no sense here: giving it another value than its default is an error. */
+  /** The reason why the flag is unsupported. Any value other than the default is an error. */
   readonly missing?: string;
-  /** Why it changes nothing here: another value than its default is taken, and the log says this. */
+  /**
+   * The reason why the flag has no effect. A value other than the default is accepted, and this
+   * reason is logged.
+   */
   readonly idle?: string;
 };
 
 export type Program = {
   readonly name: 'etcd' | 'etcd2' | 'etcd-proxy';
-  /** That of the server which it stands for. */
+  /** The version of the etcd server that the program imitates. */
   readonly version: string;
   /** The etcd whose behavior clients see where 2.3 and 3.6 differ. */
   readonly defaults: '2.3' | '3.6';
   readonly flags: readonly Flag[];
-  /** Flags of older versions that end the start, and those that are ignored with a warning. */
+  /** Flags of older versions: `refused` ones abort startup, and `ignored` ones only cause a warning. */
   readonly refused: readonly string[];
   readonly ignored: readonly string[];
-  /** Flags of older versions that stand for a newer one. */
+  /** Maps the address flags of older versions to their replacements. */
   readonly legacyAddresses: ReadonlyMap<string, string>;
 };
 
-/** `--my-flag` has the variable `ETCD_MY_FLAG`. */
+/** Returns the environment variable for a flag: `ETCD_MY_FLAG` for `--my-flag`. */
 export function variableOf(name: string): string {
   return `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
 }
 
-/** The text behind a message about a wrong flag. */
+/** The usage text that follows an error about a flag. */
 export function usageText({ name }: Program): string {
   return `usage: ${name} [flags]
        start an etcd ${name === 'etcd-proxy' ? 'proxy' : 'server'}
@@ -63,7 +66,7 @@ export function usageText({ name }: Program): string {
        show all flags`;
 }
 
-/** Every flag with its default and meaning. */
+/** The help text, which lists every flag with its default and description. */
 export function helpText(program: Program): string {
   const lines = [usageText(program), ''];
   let group = '';

@@ -1,4 +1,5 @@
-// Command line and environment to a frozen configuration, or to the text and exit code that say why not.
+// Converts the command line and environment into a frozen configuration, or into the output and
+// exit code with which the process should end.
 import { parseGoBoolean } from '@corral/kit';
 import { Refused, collect } from './collect.js';
 import type { Collected, ConfigFile, Environment } from './collect.js';
@@ -52,7 +53,7 @@ function versionText({ version: serverVersion }: Program): string {
   );
 }
 
-/** Warnings about flags that change nothing here. Throws Refused for those that cannot be used. */
+/** Returns warnings about flags that have no effect. Throws `Refused` for unsupported flags. */
 function findIdle({ flags }: Program, values: ReadonlyMap<string, string>): readonly string[] {
   return flags.flatMap(({ name, missing, idle, fallback, kind }) => {
     if (missing === undefined && idle === undefined) return [];

@@ -1,4 +1,4 @@
-// The process of a member or a proxy: its logs, its signals and its exit.
+// Process setup for a member or a proxy: logging, signal handling and exit.
 import { openSync, writeSync } from 'node:fs';
 import {
   dialMapFrom,
@@ -17,7 +17,7 @@ import type { LogPackage } from './log-levels.js';
 import type { FlagsResult } from './read-flags.js';
 import type { LogConfig } from './settings.js';
 
-/** For help, the version or invalid flags, prints the text and exits. */
+/** Returns the configuration. For help, the version or invalid flags, prints the text and exits instead. */
 export function configOrExit<Config>(read: FlagsResult<Config>): Config {
   if (read.kind !== 'exit') return read.config;
   process.stdout.write(read.stdout);
@@ -25,7 +25,7 @@ export function configOrExit<Config>(read: FlagsResult<Config>): Config {
   process.exit(read.code);
 }
 
-/** Opens the logs and takes over SIGTERM and SIGINT. */
+/** Opens the logs and installs handlers for SIGTERM and SIGINT. */
 export function beginProcess(
   config: LogConfig & { readonly notices: readonly string[]; readonly warnings: readonly string[] },
 ): {
@@ -58,7 +58,7 @@ export function beginProcess(
 
 type Stop = () => Promise<void>;
 
-/** How the process ends: by a signal, with its owner, or because the server cannot go on. */
+/** Manages the exit of the process: on a signal, when its owner exits, or when the server cannot continue. */
 export class ServerProcess {
   readonly #logger: Logger;
   readonly #stopping = new AbortController();
@@ -69,20 +69,21 @@ export class ServerProcess {
     this.#logger = logger;
     process.on('SIGTERM', (signal) => this.#onSignal(signal));
     process.on('SIGINT', (signal) => this.#onSignal(signal));
-    // The owner is gone (its end of the pipe closed): nothing may outlive it.
+    // Exit when the owner's end of the pipe closes, because no process may outlive its owner.
     this.#owner = joinOwner(process.env, () => process.exit(1));
   }
 
-  /** Aborted when the end has begun. */
+  /** Aborted when shutdown starts. */
   get signal(): AbortSignal {
     return this.#stopping.signal;
   }
 
-  /** From now on it can end in order. */
+  /** Registers the function that stops the server gracefully. */
   runs(stop: Stop): void {
     this.#stop = stop;
   }
 
+  /** Registers `stop` and reports readiness to the owner. */
   started(stop: Stop): void {
     this.runs(stop);
     this.#owner.ready();
@@ -114,7 +115,7 @@ export class ServerProcess {
     this.#logger.info(`received ${name} signal, shutting down...`);
     const die = (): void => {
       if (process.pid === 1) this.#end(0);
-      // An orderly stop, then the death that was asked for: supervisors see the signal.
+      // After the graceful stop, re-raise the signal so that supervisors see it as the cause of exit.
       process.removeAllListeners(signal);
       process.kill(process.pid, signal);
     };
@@ -140,7 +141,7 @@ function loggersOf(config: LogConfig, levels: LogLevels): (pkg: LogPackage) => L
     });
 }
 
-/** Ends the process for a file that cannot be written. */
+/** Returns a function that writes a line to all outputs. Exits the process if a log file cannot be opened. */
 function writerTo(outputs: readonly string[]): (line: string) => void {
   const writers = outputs.map((output) => {
     if (output === 'stderr') return (line: string) => void process.stderr.write(line);

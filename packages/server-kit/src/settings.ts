@@ -1,5 +1,5 @@
-// The settings that members and proxies have in common: data directory, logging, listeners and bootstrap. A flag
-// that a program lacks reads as empty.
+// The settings that members and proxies share: data directory, logging, listeners and bootstrap. A
+// flag that a program does not have reads as empty.
 import { parseGoBoolean, parseGoUnsigned } from '@corral/kit';
 import type { LogLevel } from '@corral/kit';
 import { Refused, verifying } from './collect.js';
@@ -19,7 +19,7 @@ import type { PlainUrl } from './urls.js';
 export type LogConfig = ReturnType<typeof readLogging>;
 export type ListenConfig = ReturnType<typeof readListening>;
 
-/** Reads the values of flags by their names. */
+/** Typed accessors for flag values by name. */
 export type Settings = ReturnType<typeof settingsIn>;
 
 export function settingsIn({ values, given }: Collected) {
@@ -48,7 +48,7 @@ export function readLogging({ text, isOn }: Settings, warnings: string[]) {
   if (warning !== undefined) warnings.push(warning);
   return {
     logLevel: isOn('debug') ? 'debug' : levelOf(text('log-level')),
-    /** Files, `stdout` and `stderr`. */
+    /** File paths, `stdout` or `stderr`. */
     logOutputs: outputsOf(text('log-output') || text('log-outputs')),
     logPackageLevels: levels,
     logFormat: text('log-format') === 'console' ? 'console' : 'json',
@@ -88,26 +88,26 @@ export function readListening(
   return {
     listenPeerUrls,
     listenClientUrls,
-    /** For HTTP alone. Where there are some, `listenClientUrls` are for gRPC alone. */
+    /** URLs that serve only HTTP. If there are any, `listenClientUrls` serve only gRPC. */
     listenClientHttpUrls,
-    /** For figures and health alone. */
+    /** URLs that serve only metrics and health. */
     listenMetricsUrls,
     clientTls,
-    /** For listening to peers, and as a client of peers. */
+    /** Used both for listening to peers and for dialing them. */
     peerTls,
-    /** Where there are no files, certificates are made below the data folder. */
+    /** Whether to generate certificates in the data directory when no files are given. */
     autoTls,
   } as const;
 }
 
-/** Names may lead elsewhere tomorrow. */
+/** Rejects host names, because what they resolve to can change. */
 function checkBindUrls(urls: readonly PlainUrl[]): void {
   const wrong = urls.find((url) => !isBindable(url));
   if (wrong === undefined) return;
   throw verifying(`expected IP in URL for binding (${wrong}). Use an IP address or localhost`);
 }
 
-/** Words of zap; without one it is info. */
+/** Maps zap's level names to ours. The default is info. */
 function levelOf(word: string): LogLevel {
   if (word === 'debug' || word === 'warn') return word;
   return word === '' || word === 'info' ? 'info' : 'error';

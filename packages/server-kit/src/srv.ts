@@ -1,5 +1,5 @@
-// Bootstrap by DNS: the members of a new cluster are the targets of SRV records. (RFC 2782; etcd 2.3
-// documentation, clustering.md "DNS discovery"; discovery/srv.go)
+// DNS bootstrap, in which the members of a new cluster are the targets of SRV records (RFC 2782;
+// etcd 2.3 documentation, clustering.md "DNS discovery"; discovery/srv.go).
 import { Resolver, lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { Logger } from '@corral/kit';
@@ -9,17 +9,17 @@ import { BootstrapError } from './bootstrap-error.js';
 
 export type SrvRecord = { readonly name: string; readonly port: number };
 
-/** The seam to the DNS. Both reject when there is no answer. */
+/** The interface to DNS. Both methods reject if the lookup finds nothing. */
 export interface Names {
   /** SRV records of `_service._tcp.domain`, in any order. */
   srv(name: string): Promise<readonly SrvRecord[]>;
-  /** One address of a host name; an address is its own. */
+  /** Resolves a host name to one address. An IP address resolves to itself. */
   address(host: string): Promise<string>;
 }
 
 export type SrvOptions = {
   readonly domain: string;
-  /** The end of the services' names. */
+  /** A suffix for the SRV service names. */
   readonly suffix?: string | undefined;
   readonly name: string;
   readonly peerUrls: readonly PlainUrl[];
@@ -33,9 +33,10 @@ const services = [
 ] as const;
 
 /**
- * The initial cluster by name. A target at the address of one of `peerUrls` is this member; the
- * others are called 0, 1, …; ids come from URLs, so these names mean nothing. Throws BootstrapError
- * when neither service has records, or an own host name is unknown.
+ * Returns the initial cluster's peer URLs by member name. A target that resolves to one of
+ * `peerUrls` is this member. The others are named 0, 1, and so on, which is harmless because IDs
+ * are derived from URLs. Throws `BootstrapError` if neither service has records, or if one of this
+ * member's host names does not resolve.
  */
 export async function srvCluster(options: SrvOptions): Promise<Map<string, PlainUrl[]>> {
   const { domain, suffix, name, peerUrls, names, logger } = options;
@@ -83,8 +84,8 @@ export async function srvCluster(options: SrvOptions): Promise<Map<string, Plain
 }
 
 /**
- * True when two lists of URLs lead to the same addresses, whatever names they use. (etcd 2.3,
- * pkg/netutil URLStringsEqual)
+ * Whether two lists of URLs resolve to the same addresses, whichever host names they use (etcd 2.3,
+ * pkg/netutil URLStringsEqual).
  */
 export async function sameAddresses(
   a: readonly PlainUrl[],
@@ -94,7 +95,7 @@ export async function sameAddresses(
   const resolve = async (urls: readonly PlainUrl[]): Promise<string> => {
     const found = urls.map(async (url) => {
       const { scheme, host, port } = split(url);
-      // As in etcd, it is only itself: elsewhere it leads to another machine.
+      // As in etcd, localhost equals only itself, because on another machine it means a different host.
       if (host === 'localhost') return url;
       const address = await names.address(host).catch(() => host);
       return `${scheme}://${bracketed(address)}:${port}`;
@@ -130,8 +131,9 @@ const answerTimeoutMs = 5_000;
 const tries = 2;
 
 /**
- * Names as this machine resolves them: SRV records from the DNS, addresses as the system says, which also knows
- * the hosts file. With `servers` (address:port each) SRV records are asked there, and addresses too.
+ * Resolves names as this machine does: SRV records through DNS, and addresses through the system
+ * resolver, which also reads the hosts file. If `servers` (address:port each) are given, both kinds
+ * of query go to them instead.
  */
 export function systemNames(servers?: readonly string[]): Names {
   const resolver = new Resolver({ timeout: answerTimeoutMs, tries });

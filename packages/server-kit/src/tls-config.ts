@@ -1,12 +1,15 @@
-// The TLS flags: which files serve clients, which serve peers, and what etcd 2.3.8 says about URLs
-// that do not go with them. (etcd 2.3 documentation, security.md; etcdmain/etcd.go)
+// Reads the TLS flags for clients and for peers, and produces etcd 2.3.8's messages about URLs that
+// do not match them (etcd 2.3 documentation, security.md; etcdmain/etcd.go).
 import { parseGoBoolean } from '@corral/kit';
 import type { TlsFileNames, TlsProtocol } from '@corral/kit';
 import { Refused } from './collect.js';
 
 export type TlsSide = 'client' | 'peer';
 
-/** The files of one side. `-ca-file` (deprecated) is a trusted CA and the demand for certificates. */
+/**
+ * Reads the TLS flags of one side. The deprecated `-ca-file` both adds a trusted CA and requires
+ * client certificates.
+ */
 export function readTls(side: TlsSide, text: (flag: string) => string): TlsFileNames {
   const prefix = side === 'peer' ? 'peer-' : '';
   const optional = (flag: string): string | undefined => {
@@ -30,7 +33,7 @@ export function readTls(side: TlsSide, text: (flag: string) => string): TlsFileN
   return { certFile, keyFile, caFiles, clientCertAuth, protocol: readProtocol(text) };
 }
 
-/** As in Go, those of TLS 1.3 need not be named. */
+/** As in Go, the TLS 1.3 cipher suites are enabled without being listed. */
 const newestSuites = [
   'TLS_AES_256_GCM_SHA384',
   'TLS_CHACHA20_POLY1305_SHA256',
@@ -39,7 +42,7 @@ const newestSuites = [
 const olderSuite =
   /^TLS_(?:RSA|(ECDHE_(?:RSA|ECDSA)))_WITH_(?:AES_(128|256)_(?:(GCM)|CBC)_(SHA\d*)|(CHACHA20_POLY1305)(?:_SHA256)?)$/;
 
-/** The same on both sides. Undefined where nothing is said of it. */
+/** Reads the version and cipher flags, which apply to both sides. Returns undefined if none is set. */
 function readProtocol(text: (flag: string) => string): TlsProtocol | undefined {
   const [suites, least, most] = ['cipher-suites', 'tls-min-version', 'tls-max-version'].map(text);
   const version = (word: string | undefined): 'TLSv1.2' | 'TLSv1.3' =>
@@ -60,7 +63,7 @@ function readProtocol(text: (flag: string) => string): TlsProtocol | undefined {
   };
 }
 
-/** ECDHE-RSA-AES128-GCM-SHA256 for TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256. */
+/** Converts TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 to ECDHE-RSA-AES128-GCM-SHA256. */
 function openSslName(name: string): string {
   const [found, exchange, bits, mode, hash, other] = olderSuite.exec(name) ?? [];
   if (found === undefined) {
@@ -71,7 +74,10 @@ function openSslName(name: string): string {
   return parts.join('-').replaceAll('_', '-');
 }
 
-/** The ciphers that clients of HTTP/2 may insist on. As in Go, where nothing is said these are there. */
+/**
+ * Checks that the list includes a cipher suite that HTTP/2 clients may require. As in Go, the
+ * default list does.
+ */
 export function checkSuites(text: string): void {
   const needed = ['RSA', 'ECDSA'].map((key) => `TLS_ECDHE_${key}_WITH_AES_128_GCM_SHA256`);
   const names = text.split(',').filter((name) => name !== '');
@@ -82,7 +88,7 @@ export function checkSuites(text: string): void {
   );
 }
 
-/** Figures are served with the certificate for clients. */
+/** Checks that https metrics URLs have a certificate. Metrics are served with the one for client traffic. */
 export function checkMetricsUrls(
   urls: readonly string[],
   { certFile }: TlsFileNames,
@@ -96,7 +102,7 @@ export function checkMetricsUrls(
   );
 }
 
-/** Without a CA of one's own anybody can have a certificate that is good enough. */
+/** Without a private CA, anyone can obtain a certificate that is accepted. */
 export function warnOfPublicCas(side: TlsSide, files: TlsFileNames): string[] {
   if (!files.clientCertAuth || files.caFiles.length > 0 || files.certFile === undefined) return [];
   const prefix = side === 'peer' ? 'peer-' : '';
@@ -106,7 +112,7 @@ export function warnOfPublicCas(side: TlsSide, files: TlsFileNames): string[] {
   ];
 }
 
-/** Refuses https without certificates; warns of http although there are some. */
+/** Rejects https URLs without certificates, and returns warnings for http URLs that ignore the TLS settings. */
 export function checkListenUrls(
   side: TlsSide,
   urls: readonly string[],

@@ -1,5 +1,5 @@
-// The certificate files of a process, opened once and kept up to date: one set for clients, one for
-// peers. (etcd 2.3 documentation, security.md)
+// Opens a process's certificate files, which are then reloaded when they change. There is one set
+// for clients and one for peers (etcd 2.3 documentation, security.md).
 import { X509Certificate } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ const none: TlsFileNames = {
   clientCertAuth: false,
 };
 
-/** For listening to clients; the files are not even read when no client URL is https. */
+/** Opens the files for serving clients. They are not read at all unless a client or metrics URL is https. */
 export function openClientTls(options: TlsOptions): TlsFiles {
   const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls } = options.config;
   const urls = [...listenClientUrls, ...listenClientHttpUrls];
@@ -27,12 +27,12 @@ export function openClientTls(options: TlsOptions): TlsFiles {
   return open(options, 'client', isWanted ? filesOf('client', urls, options) : none);
 }
 
-/** For listening to peers and for dialling them. Throws TlsFilesError. */
+/** Opens the files for listening to peers and dialing them. Throws `TlsFilesError`. */
 export function openPeerTls(options: TlsOptions): TlsFiles {
   return open(options, 'peer', filesOf('peer', options.config.listenPeerUrls, options));
 }
 
-/** Those that were given, or else made. */
+/** Returns the configured files, or generated ones if there are none and auto TLS is on. */
 function filesOf(
   side: 'client' | 'peer',
   urls: readonly string[],
@@ -63,12 +63,13 @@ function isSecure(url: string): boolean {
 }
 
 /**
- * Certificates that a member makes for itself, where it is asked to serve https without any (`--auto-tls`,
- * `--peer-auto-tls`). They lie where etcd has them, and are kept until they have expired.
+ * Generates the certificate with which a member serves https when none is configured (`--auto-tls`,
+ * `--peer-auto-tls`). The files are stored where etcd stores them, and are reused until they
+ * expire.
  */
 export function ownCertificate(options: {
   readonly folder: string;
-  /** Their hosts are named in it. */
+  /** The certificate covers the hosts of these URLs. */
   readonly urls: readonly string[];
   readonly days: number;
   /** Epoch milliseconds. */

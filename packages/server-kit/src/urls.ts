@@ -1,14 +1,14 @@
-// Lists of URLs as etcd's flags take them: http or https, host and port, no path; comma separated,
-// blanks trimmed, sorted. (etcd 2.3, pkg/types/urls.go)
+// Parses the URL lists of etcd's flags. Each URL is http or https, with a host and port but no
+// path. A list is comma-separated, and is trimmed and sorted (etcd 2.3, pkg/types/urls.go).
 import { isIP } from 'node:net';
 import { CodedError, bracketed, unbracketed } from '@corral/kit';
 
 export class UrlError extends CodedError<'E_URL'> {}
 
-/** One URL in etcd's form. */
+/** A URL in the form that etcd's flags require: scheme://host:port. */
 export type PlainUrl = string;
 
-/** Throws UrlError with etcd's text. */
+/** Parses a comma-separated list. Throws `UrlError` with etcd's message. */
 export function parseUrls(text: string): PlainUrl[] {
   const parts = text.split(',').map((part) => part.trim());
   if (parts.length === 0 || parts.every((part) => part === '')) {
@@ -17,7 +17,7 @@ export function parseUrls(text: string): PlainUrl[] {
   return parts.map(parseUrl).sort();
 }
 
-/** One URL; throws UrlError with etcd's text. */
+/** Parses one URL. Throws `UrlError` with etcd's message. */
 export function parseUrl(text: string): PlainUrl {
   const match = /^([a-z][a-z0-9+.-]*):\/\/([^/?#]*)([^?#]*)/i.exec(text);
   const [, anyCase = '', authority = '', path = ''] = match ?? [];
@@ -38,7 +38,10 @@ export function parseUrl(text: string): PlainUrl {
   return `${scheme}://${authority}`;
 }
 
-/** An address or `localhost`; no other name, and none at all. (etcd 3.6, checkBindURLs) */
+/**
+ * Whether the host is an IP address or `localhost`. Other names and an empty host are not bindable
+ * (etcd 3.6, checkBindURLs).
+ */
 export function isBindable(url: PlainUrl): boolean {
   const host = url.replace(/^https?:\/\//, '').replace(/:\d+$/, '');
   return host === 'localhost' || isIP(unbracketed(host)) !== 0;
@@ -47,11 +50,11 @@ export function isBindable(url: PlainUrl): boolean {
 export type ListenAddress = {
   readonly host: string;
   readonly port: number;
-  /** With TLS. */
+  /** Whether to use TLS. */
   readonly secure: boolean;
 };
 
-/** Host and port to listen on; a name or an empty host stands for what it resolves to. */
+/** Returns the host and port to listen on. A host name is left for the listener to resolve. */
 export function listenAddress(url: PlainUrl): ListenAddress {
   const { hostname, port } = new URL(url.replace(/^https?:/, 'ws:'));
   return {
@@ -61,12 +64,11 @@ export function listenAddress(url: PlainUrl): ListenAddress {
   };
 }
 
-/** The URL of an address that is listened on. */
 export function urlOf({ host, port, secure }: ListenAddress): PlainUrl {
   return `${secure ? 'https' : 'http'}://${bracketed(host)}:${port}`;
 }
 
-/** `name=url,name=url2,other=url3` as a map of names to sorted URLs. */
+/** Parses `name=url,name=url2,other=url3` into a map from names to sorted URLs. */
 export function parseInitialCluster(text: string): Map<string, PlainUrl[]> {
   const members = new Map<string, PlainUrl[]>();
   for (const part of text.split(',').map((one) => one.trim())) {

@@ -1,4 +1,4 @@
-// Request bodies above their limit.
+// Tests of the size limit on request bodies.
 import type { IncomingMessage } from 'node:http';
 import { PassThrough } from 'node:stream';
 import { expect, it } from 'vitest';

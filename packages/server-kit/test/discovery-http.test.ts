@@ -1,5 +1,5 @@
-// How a discovery service is reached: by https at addresses of all kinds, through a proxy, and by
-// redirects.
+// Tests how a discovery service is reached: over https with different kinds of address, through a
+// proxy, and through redirects.
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -37,7 +37,10 @@ async function listen(server: Server, host = '127.0.0.1') {
   };
 }
 
-/** Forwards to `port`, whatever is asked for, who knows the password; notes what it was asked. */
+/**
+ * Creates a proxy that requires a password and records its requests. It tunnels every CONNECT to
+ * `port`, whatever the target.
+ */
 function proxyTo(port: () => number, asked: string[]): Server {
   const knows = (header: string | undefined): boolean =>
     header === `Basic ${Buffer.from('me:p@ss').toString('base64')}`;
@@ -122,7 +125,7 @@ describe('a discovery proxy', () => {
 });
 
 describe('a redirect of discovery', () => {
-  // Only texts are looked at: nobody is asked, whatever the check says.
+  // Only URLs are compared here. No request is sent, whatever the check returns.
   it.each([
     'http://169.254.169.254/latest/meta-data',
     'http://2852039166/latest',

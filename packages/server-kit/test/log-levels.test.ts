@@ -1,4 +1,4 @@
-// Levels of the log by package: capnslog's names, and what etcd says about a text that is none.
+// Tests of per-package log levels: capnslog's level names, and etcd's warnings for invalid settings.
 import { describe, expect, it } from 'vitest';
 import { LogLevels, parsePackageLevels } from '../src/log-levels.js';
 

@@ -1,4 +1,4 @@
-// A service over its own store, or over a fake one, and requests to it.
+// Test fixture: a discovery service on an embedded or fake store, and helpers that send requests to it.
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, request } from 'node:http';
@@ -45,7 +45,7 @@ export async function service(
 
 export type FakeStore = { readonly url: string; readonly sockets: ReadonlySet<Socket> };
 
-/** A store that does what a test wants. */
+/** Starts a fake store whose behavior the test defines. */
 export async function fakeStore(handle: RequestListener): Promise<FakeStore> {
   const server = createServer(handle);
   const sockets = new Set<Socket>();
@@ -64,7 +64,7 @@ export async function fakeStore(handle: RequestListener): Promise<FakeStore> {
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, sockets };
 }
 
-/** The path is sent as it stands, dots and all. */
+/** Sends a request with `path` verbatim, without normalizing dot segments. */
 export function ask(
   url: string,
   path: string,
@@ -75,7 +75,7 @@ export function ask(
   return askUrl(url, { ...options, path, headers });
 }
 
-/** Gives the response at its head. */
+/** Resolves as soon as the response head arrives. */
 export async function open(url: string, path: string): Promise<IncomingMessage> {
   const asked = request(`${url}${path}`, { agent: false }).end();
   const [response] = (await once(asked, 'response')) as [IncomingMessage];
@@ -88,7 +88,7 @@ export const register = (url: string, token: string, id: string, value: string):
     body: `value=${encodeURIComponent(value)}`,
   });
 
-/** A new token, without the address before it. */
+/** Creates a token, and returns it without the base URL. */
 export async function newToken(url: string, size = 3): Promise<string> {
   const { body } = await ask(url, `/new?size=${size}`);
   return body.slice(body.lastIndexOf('/') + 1);

@@ -1,4 +1,4 @@
-// A client below HTTP: what it sends and when is up to the test.
+// A raw TCP client that lets a test control exactly what is sent, and when.
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
@@ -23,7 +23,7 @@ export class Client {
     this.socket.write(head + body, 'latin1');
   }
 
-  /** Resolves with all that has come when `pattern` is there; what came before is forgotten. */
+  /** Waits until the received text matches `pattern`, then returns that text and clears it. */
   async heard(end: string | RegExp): Promise<string> {
     await until(() => (typeof end === 'string' ? this.text.includes(end) : end.test(this.text)));
     const { text } = this;

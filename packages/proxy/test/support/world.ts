@@ -1,5 +1,5 @@
-// A proxy over fake members: each is a client port that does what a test wants, and one peer port
-// tells where they are.
+// Test fixture: a proxy in front of fake members. Each member is a client port whose behavior the
+// test defines, and one fake peer port lists them.
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, request as httpRequest } from 'node:http';
@@ -24,18 +24,21 @@ export type Seen = {
 export type Fake = {
   readonly url: string;
   readonly seen: Seen[];
-  /** Connections open now. */
+  /** The connections that are currently open. */
   readonly sockets: ReadonlySet<Socket>;
   accepted(): number;
   stop(): Promise<void>;
 };
 type Behaviour = (response: ServerResponse, seen: Seen) => void;
 
-/** The whole response to a probe; undefined for none. */
+/** Returns the raw response to a probe, or undefined to stay silent. */
 type Probed = () => string | undefined;
 const withoutProbe: Probed = () => 'HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n';
 
-/** Probes come on connections of their own, which `onConnection` does not get and which are not counted. */
+/**
+ * Starts a TCP server. Probes arrive on their own connections, which are neither passed to
+ * `onConnection` nor counted.
+ */
 async function watched(
   act: (socket: Socket) => void,
   seen: Seen[],
@@ -53,7 +56,8 @@ async function watched(
       const first = socket.read() as Buffer | null;
       if (first === null) return;
       socket.unshift(first);
-      // One that another proxy has forwarded begins with `via`, and shares its connection with requests.
+      // A probe that another proxy forwarded starts with a `via` header and shares its connection
+      // with other requests, so it does not match.
       if (first.toString('latin1', 0, 64).startsWith(`GET ${memberProbePath} HTTP/1.1\r\nhost:`)) {
         socket.on('data', () => socket.write(probed() ?? ''));
         return;
@@ -83,7 +87,7 @@ export async function collect(stream: IncomingMessage): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** A member: reads a request whole, then does what it likes. */
+/** Starts a fake member that reads each request completely, then calls `behavior`. */
 export function member(behaviour: Behaviour, port = 0): Promise<Fake> {
   const seen: Seen[] = [];
   const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
@@ -100,17 +104,17 @@ export function member(behaviour: Behaviour, port = 0): Promise<Fake> {
   return watched((socket) => server.emit('connection', socket), seen, port);
 }
 
-/** A member that answers its name. */
+/** Starts a fake member that responds with its name. */
 export const named = (name: string, port = 0): Promise<Fake> =>
   member((response) => response.end(name), port);
 
-/** A member below HTTP. */
+/** Starts a fake member that gets raw sockets instead of HTTP requests. */
 export const rawMember = (
   act: (socket: Socket) => void,
   { port = 0, probed = withoutProbe } = {},
 ): Promise<Fake> => watched(act, [], port, probed);
 
-/** A peer port that tells `members()` as its cluster. */
+/** Starts a fake peer port that reports `members()` as its cluster. */
 export async function peer(
   members: () => readonly unknown[],
   clusterId: () => string = () => 'b5dcd11575fe1d3d',
@@ -140,7 +144,6 @@ export type World = {
   readonly log: RecordingLog;
 };
 
-/** A running proxy. */
 export async function proxyWith(options: Partial<ProxyOptions>): Promise<World> {
   const log = new RecordingLog();
   const proxy = await startProxy({
@@ -164,7 +167,7 @@ export async function proxyWith(options: Partial<ProxyOptions>): Promise<World> 
   return { url: proxy.urls[0] ?? '', proxy, log };
 }
 
-/** A proxy in front of these client URLs. */
+/** Starts a proxy that forwards to these client URLs. */
 export async function proxyTo(
   urls: readonly string[],
   options: Partial<ProxyOptions> = {},
@@ -180,7 +183,7 @@ export type Answer = {
   readonly text: string;
 };
 
-/** Sends a request on a connection of its own and gives the response as soon as its head is there. */
+/** Sends a request on a new connection, and resolves as soon as the response head arrives. */
 export function open(
   url: string,
   path: string,
