@@ -1,6 +1,6 @@
-// The names that other packages may use.
+// The public API of this package.
 
-// What clients did
+// Histories of client operations
 export type {
   Action,
   Change,
@@ -15,7 +15,7 @@ export type {
   Watcher,
 } from './history/history.js';
 
-// Judging it
+// Checkers
 export { checkHistory } from './judges/check.js';
 export type { CheckOptions, Linearizable, Undecided, Verdict, Violation } from './judges/check.js';
 export type { Committed } from './judges/compile.js';
@@ -26,12 +26,12 @@ export type { WatchOptions, WatchVerdict } from './judges/watch.js';
 export { checkLocks } from './judges/locks.js';
 export type { LockVerdict } from './judges/locks.js';
 
-// Histories as text
+// History file formats
 export { HistoryFormatError, HistoryReader, readHistory, writeHistory } from './files/ndjson.js';
 export type { HistoryFile, Meta } from './files/ndjson.js';
 export { jepsenRegister, readJepsen, writeJepsen } from './files/jepsen.js';
 
-// The picture
+// HTML visualization
 export { escapeHtml } from './picture/escape.js';
 export { htmlPage } from './picture/html.js';
 export { renderHistory } from './picture/page.js';

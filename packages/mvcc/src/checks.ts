@@ -1,5 +1,6 @@
-// Faults of a request that no content of the store excuses: the server refuses it before it proposes.
-// Each check gives the first fault in etcd's order, or undefined.
+// Validates requests independently of the store's content, so that the server can reject them
+// before proposing. Each check returns the first error, in the order in which etcd checks, or
+// undefined.
 import type { MvccError } from './requests/errors.js';
 import type { KeyRange } from './requests/key-range.js';
 import { isEmptyRange, isInUnion, keyRange, openEnd, unionOf } from './requests/key-range.js';
@@ -15,7 +16,7 @@ import type {
 } from './requests/requests.js';
 import { filterOf } from './watch/watch-filter.js';
 
-/** Seconds; some 285 years. */
+/** The maximum lease TTL in seconds, about 285 years. */
 export const leaseTtlMax = 9_000_000_000;
 
 export function checkRange(request: RangeRequest): MvccError | undefined {
@@ -45,8 +46,8 @@ export function checkWatch(request: WatchCreateRequest): MvccError | undefined {
 }
 
 /**
- * `maxOps` is for the longest list of the transaction; a nested one may use what its parent's longest
- * list left over.
+ * `maxOps` limits the longest of the transaction's compare, success and failure lists. A nested
+ * transaction may use what its parent's longest list leaves over.
  */
 export function checkTxn(request: TxnRequest, maxOps: number): MvccError | undefined {
   return (
@@ -56,7 +57,7 @@ export function checkTxn(request: TxnRequest, maxOps: number): MvccError | undef
   );
 }
 
-/** It takes two changes to meet, and most branches have one. */
+/** Skips the full check for branches with fewer than two changes, which is the common case. */
 function checkChanges(branch: readonly RequestOp[]): MvccError | undefined {
   let changes = 0;
   for (const { requestRange, requestTxn } of branch) {
@@ -95,8 +96,9 @@ type Changes = {
 };
 
 /**
- * Refuses a second put of a key, and a put of a key that is also deleted. As in etcd two cases pass: a
- * deletion that runs on without an end, and one in a nested transaction behind the nested one that puts.
+ * Collects a branch's puts and deletions, and rejects a key that is put twice, or both put and
+ * deleted. As in etcd, two overlaps go undetected: an open-ended deletion, and a deletion in a
+ * nested transaction after the nested transaction with the put.
  */
 function changesOf(branch: readonly RequestOp[]): Changes {
   const ownRanges: KeyRange[] = [];
@@ -120,7 +122,7 @@ function changesOf(branch: readonly RequestOp[]): Changes {
     if (success.error !== undefined) return success;
     const failure = changesOf(requestTxn.failure);
     if (failure.error !== undefined) return failure;
-    // Only one of the two will run, so both may put the same key.
+    // Only one of the two branches runs, so both may put the same key.
     if (!add(new Set([...success.puts, ...failure.puts]))) return duplicate;
     deleted = unionOf(unionOf(deleted, success.deleted), failure.deleted);
   }

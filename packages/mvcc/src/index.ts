@@ -1,6 +1,6 @@
 // The keys, revisions, leases, users and roles of etcd v3 as pure, synchronous state machines.
 
-// Requests and answers, as the wire has them
+// Requests and responses, as defined by etcd's protocol
 export type {
   AlarmMember,
   AlarmRequest,
@@ -52,7 +52,7 @@ export type { WatchListener, WatchReading, Watcher } from './watch/watch-hub.js'
 export { MvccSnapshotError, refused } from './requests/errors.js';
 export type { MvccError, Refused, Result } from './requests/errors.js';
 
-// Checks of requests that need no store
+// Request validation that does not depend on the store
 export {
   checkDeleteRange,
   checkLeaseGrant,

@@ -1,5 +1,5 @@
-// The store as a state machine: requests from the log in, answers and events out. Everything that happens
-// follows from the requests alone; the store knows no clock, no chance and no promise.
+// The v3 store as a deterministic state machine: requests from the log go in, and responses and
+// events come out. It uses no clock, randomness or promises.
 import { deleteKeys, endLease, putKey, refusalOfPut } from './keyspace/changes.js';
 import { contentHash } from './snapshot/content-hash.js';
 import type { Result } from './requests/errors.js';
@@ -44,42 +44,45 @@ import type { WatchOptions } from './watch/watch-filter.js';
 import type { WatchListener, Watcher } from './watch/watch-hub.js';
 import { WatchHub } from './watch/watch-hub.js';
 
-/** A snapshot that is being written. Pull until undefined; each call is about `maxBytes` of work. */
+/** A snapshot being written. Call `next` until it returns undefined. Each call does about `maxBytes` of work. */
 export interface SnapshotInProgress {
   next(maxBytes: number): Uint8Array | undefined;
-  /** Gives up. Harmless when finished. */
+  /** Abandons the snapshot. Safe to call after it has finished. */
   cancel(): void;
 }
 
 export class MvccStore {
   #keyspace = new Keyspace();
   readonly #hub = new WatchHub(this.#keyspace);
-  /** All readings have it together: many short ones may begin in one turn. */
+  /** Shared by all reads, because many short ones may start in one event-loop iteration. */
   readonly #pace = new Pace(stepsMaxByDefault);
-  /** Steps of changes in parts since one of them paused: many may come in one turn, too. */
+  /**
+   * Steps that incremental writes have done since one of them last yielded. Many may run in one
+   * event-loop iteration.
+   */
   #changed = 0;
 
-  /** 1 when nothing was written; each request that changes something takes one. */
+  /** The current revision. It starts at 1, and each request that changes a key increments it. */
   get revision(): number {
     return this.#keyspace.revision;
   }
 
-  /** The oldest revision that can be read; -1: nothing was compacted yet. */
+  /** The oldest revision that can be read, or -1 if nothing has been compacted. */
   get compactRevision(): number {
     return this.#keyspace.compactRevision;
   }
 
-  /** About what keys, values and all their revisions take in memory; equal on all members. */
+  /** Approximate memory used by all revisions of all keys and values. It is the same on every member. */
   get bytes(): number {
     return this.#keyspace.bytes;
   }
 
-  /** Bytes of all keys and values that this store has seen put; a snapshot that takes their place begins anew. */
+  /** Total size of the keys and values put into this store. Restoring a snapshot resets it. */
   get putBytes(): number {
     return this.#keyspace.putBytes;
   }
 
-  /** How many there are now. */
+  /** The number of keys at the current revision. */
   get keys(): number {
     return this.#keyspace.index.count({ from: '', to: undefined });
   }
@@ -94,7 +97,10 @@ export class MvccStore {
     return finished(this.deleteRangeInParts(request, Infinity));
   }
 
-  /** The same, 5,000 steps at a time. Until it is done, reads see what was before, and nothing else may be written. */
+  /**
+   * Like `deleteRange`, but yields every `stepsMax` steps (5,000 by default). Until it finishes,
+   * reads see the previous state and no other write may run.
+   */
   *deleteRangeInParts(
     request: DeleteRangeRequest,
     stepsMax = stepsMaxByDefault,
@@ -112,14 +118,17 @@ export class MvccStore {
     return this.shortTxn(request) ?? finished(this.txnInParts(request, Infinity));
   }
 
-  /** The same for one of a few single keys, which needs no parts. Undefined: it is another one, and nothing was done. */
+  /**
+   * Fast path for a transaction on a few single keys. Returns undefined, without doing anything,
+   * for any other transaction.
+   */
   shortTxn(request: TxnRequest): Result<TxnResponse> | undefined {
     if (!isShort(request)) return undefined;
     const response = runShort(this.#keyspace, request);
     return typeof response === 'string' ? refused(response) : this.#done(response);
   }
 
-  /** Any transaction in parts, see `deleteRangeInParts`. */
+  /** Runs any transaction incrementally. See `deleteRangeInParts`. */
   *txnInParts(request: TxnRequest, partMax?: number): Parts<Result<TxnResponse>> {
     const keyspace = this.#keyspace;
     const stepsMax = partMax ?? stepsMaxByDefault;
@@ -135,8 +144,8 @@ export class MvccStore {
   }
 
   /**
-   * Older revisions cannot be read from now on, on all members alike. What they held is freed by
-   * `continueCompaction`.
+   * Makes revisions before `revision` unreadable, with the same effect on every member.
+   * `continueCompaction` frees their memory later.
    */
   compact(revision: number): Result<HeaderResponse> {
     if (revision <= this.compactRevision) return refused('compacted');
@@ -146,8 +155,8 @@ export class MvccStore {
   }
 
   /**
-   * The store goes on `count` revisions later, and all before that cannot be read: clients that know a later past
-   * than this store has notice it.
+   * Bumps the revision by `count` and compacts everything before it, so that clients that have seen
+   * a later revision than this store has notice the discontinuity.
    */
   leaveOutRevisions(count: number): void {
     this.#keyspace.leaveOut(count);
@@ -155,20 +164,20 @@ export class MvccStore {
   }
 
   /**
-   * Frees what compaction left, a slice at a time, so that others get their turn. Keys that were deleted together get
-   * their tombstones now: each counts twice. True: there is more to do now. It waits while a snapshot is written: call
-   * it again then.
+   * Frees one batch of compacted versions, so that other work can run in between. Keys deleted in
+   * bulk get their tombstones now, so each of them costs twice as much. Returns true if more can be
+   * freed now. A snapshot in progress holds compaction back, so call this again after it finishes.
    */
   continueCompaction(versionsMax = stepsMaxByDefault / 2): boolean {
     return this.#keyspace.continueCompaction(versionsMax);
   }
 
-  /** Compaction has left something that is not yet freed. */
+  /** True if compacted versions have not all been freed yet. */
   get isCompacting(): boolean {
     return this.#keyspace.isCompacting;
   }
 
-  /** `ttl` in seconds. The id is never 0n, which means no lease. */
+  /** Grants a lease with a `ttl` in seconds. `id` must not be 0n, which means no lease. */
   grant(id: bigint, ttl: number): Result<LeaseGrantResponse> {
     const { leases } = this.#keyspace;
     if (id === 0n) return refused('leaseNotFound');
@@ -178,14 +187,17 @@ export class MvccStore {
   }
 
   /**
-   * Ends leases and deletes their keys, each lease with a revision of its own. Unknown ones are passed over
-   * unless all are.
+   * Revokes leases and deletes their keys, in one revision per lease. Unknown IDs are skipped, and
+   * it is an error only if all are unknown.
    */
   revoke(ids: readonly bigint[]): Result<HeaderResponse> {
     return finished(this.revokeInParts(ids, Infinity));
   }
 
-  /** The same in parts, see `deleteRangeInParts`. Until a lease is gone, it names those of its keys that are left. */
+  /**
+   * Like `revoke`, but incremental (see `deleteRangeInParts`). While a lease is being revoked, it
+   * lists only the keys not deleted yet.
+   */
   *revokeInParts(
     ids: readonly bigint[],
     stepsMax = stepsMaxByDefault,
@@ -203,13 +215,13 @@ export class MvccStore {
     return this.#done(this.#header());
   }
 
-  /** `logIndex` is a place in the server's log. */
+  /** Records a lease renewal at `logIndex` of the server's log. */
   renew(id: bigint, at: number): Result<HeaderResponse> {
     if (!this.#keyspace.leases.renew(id, at)) return refused('leaseNotFound');
     return this.#done(this.#header());
   }
 
-  /** All leases in the order in which they were granted. */
+  /** Returns all leases in the order in which they were granted. */
   leases(): readonly Lease[] {
     return [...this.#keyspace.leases.all()];
   }
@@ -218,12 +230,15 @@ export class MvccStore {
     return this.#keyspace.leases.get(id);
   }
 
-  /** A transaction that only reads, and so need not come from the log. */
+  /** Runs a read-only transaction, which does not have to go through the log. */
   readTxn(request: TxnRequest): Result<TxnResponse> {
     return finished(this.readTxnInParts(request));
   }
 
-  /** The same while the store goes on: it pauses after so many steps, and reads one revision all the same. */
+  /**
+   * Like `readTxn`, but yields every `stepsMax` steps so that writes can continue. All reads see
+   * the same revision.
+   */
   readTxnInParts(
     request: TxnRequest,
     stepsMax?: number,
@@ -239,7 +254,7 @@ export class MvccStore {
     return { ok: true, response: readRange(this.#keyspace, request) };
   }
 
-  /** As `range`, in parts like `readTxnInParts`. */
+  /** Like `range`, but incremental. See `readTxnInParts`. */
   *rangeInParts(
     request: RangeRequest,
     stepsMax?: number,
@@ -252,19 +267,23 @@ export class MvccStore {
   }
 
   /**
-   * Watches keys from a revision on. The watcher is behind when that one is past: then, and whenever it was
-   * paused, it has to `read` until it is live. Otherwise the listener is told from within the writes.
+   * Watches keys from a start revision. If that revision is in the past, or after a pause, the
+   * watcher is lagging and must `read` until it is live. A live watcher's listener is called from
+   * within writes.
    */
   watch(options: WatchOptions, listener: WatchListener): Watcher {
     return this.#hub.watch(options, listener);
   }
 
-  /** A hash of all that can be read up to a revision (0: the newest), equal on equal members. */
+  /**
+   * Hashes all readable versions up to `revision`, where 0 means the current one. Members with
+   * equal content get equal hashes.
+   */
   hash(revision: number): Result<HashKvResponse> {
     return finished(this.hashInParts(revision, Infinity));
   }
 
-  /** The same while the store goes on: it looks at everything, 5,000 versions at a time. */
+  /** Like `hash`, but yields every `versionsMax` versions so that writes can continue. */
   *hashInParts(revision: number, versionsMax = 5000): Generator<undefined, Result<HashKvResponse>> {
     const error = refusalOfRevision(this.#keyspace, Math.max(revision, 0));
     if (error !== undefined) return refused(error);
@@ -275,8 +294,8 @@ export class MvccStore {
   }
 
   /**
-   * Each pair and tombstone that some revision shows that can be read now, in the order in which they were written;
-   * in parts like `hashInParts`.
+   * Returns every key-value pair and tombstone that is visible at some readable revision, in write
+   * order. Incremental, like `hashInParts`.
    */
   versionsInParts(versionsMax = 5000): Generator<undefined, readonly KeyValue[]> {
     const keyspace = this.#keyspace;
@@ -284,8 +303,9 @@ export class MvccStore {
   }
 
   /**
-   * A picture of now, written as binary chunks while the store goes on. There may be several at a time;
-   * what a later compaction drops stays until each is finished or cancelled.
+   * Starts a snapshot of the current state, which is written as binary chunks while the store keeps
+   * running. Several may run at once. Later compactions free nothing that a snapshot needs until it
+   * is finished or canceled.
    */
   beginSnapshot(): SnapshotInProgress {
     const writer = new SnapshotWriter(this.#keyspace);
@@ -293,15 +313,18 @@ export class MvccStore {
   }
 
   /**
-   * Replaces everything by what a snapshot holds; throws MvccSnapshotError and changes nothing when it is
-   * not whole. The chunks may be cut differently than they were written. Watchers stay, and read on from
-   * where they were.
+   * Replaces the store's content with a snapshot, whose chunks may be split at any position. If the
+   * snapshot is damaged, throws an `MvccSnapshotError` and changes nothing. Watchers stay open and
+   * resume from their next revision.
    */
   restore(chunks: Iterable<Uint8Array>): void {
     finished(this.restoreInParts(chunks))();
   }
 
-  /** The same while the store goes on as it was: the function that comes at the end replaces everything. */
+  /**
+   * Like `restore`, but incremental. The store is unchanged until the function that the generator
+   * returns is called.
+   */
   *restoreInParts(chunks: Iterable<Uint8Array>): Parts<() => void> {
     const keyspace = yield* readSnapshot(chunks);
     return () => {
@@ -310,7 +333,7 @@ export class MvccStore {
     };
   }
 
-  /** Replaces everything by the content of another store. */
+  /** Replaces the store's content with content imported from another store. */
   load(content: ForeignContent): void {
     this.#keyspace = keyspaceOf(content);
     this.#hub.adopt(this.#keyspace);
@@ -325,8 +348,9 @@ export class MvccStore {
   }
 
   /**
-   * A long change happens on a copy, which then takes the place of what everybody sees. A short one waits for the next
-   * turn where those before it have done enough for one.
+   * Runs a write so that readers never see it half done. A long write runs on a copy, which then
+   * replaces the keyspace. Any write first yields if, together with earlier writes, it would exceed
+   * the budget of this event-loop iteration.
    */
   *#unseen<Response>(
     { work, stepsMax }: { readonly work: number; readonly stepsMax: number },
@@ -340,7 +364,7 @@ export class MvccStore {
     this.#changed += work + 1;
     if (work <= stepsMax) return yield* change(keyspace, Infinity);
     const copy = keyspace.copy();
-    // All of it waits: it would change what the copy has, too.
+    // Hold back all compaction, because it would also modify versions that the copy shares.
     const release = keyspace.holdCompaction(-1);
     try {
       const response = yield* change(copy, stepsMax);

@@ -1,4 +1,5 @@
-// Users and roles: what a right covers, against a model that looks at single keys, and who may change what.
+// Tests permission checks, including a comparison with a model that checks single keys, and changes
+// to users and roles.
 import type { Asker, Permission } from '@corral/mvcc';
 import { Access, AuthStore, MvccStore } from '@corral/mvcc';
 import * as fc from 'fast-check';
@@ -9,12 +10,12 @@ import { deleteRange, put, range, txn } from './support/requests.js';
 const reading = 0;
 const writing = 1;
 
-/** A store with the user root, and one named ann who has these rights. */
+/** Creates an auth store with the user root, and a user ann who has the given permissions. */
 function withUsers(permissions: readonly Permission[]): AuthStore {
   const auth = new AuthStore();
   for (const name of ['root', 'ann']) auth.addUser({ name, password: 'x', noPassword: false });
   auth.grantRole('root', 'root');
-  // Each has a role of its own: a right can come from several of them.
+  // Use one role per permission, so that access can come from several roles.
   permissions.forEach((permission, i) => {
     auth.addRole(`r${i}`);
     auth.grantPermission(`r${i}`, permission);
@@ -29,7 +30,7 @@ const askerOf = (name: string, { revision }: AuthStore): Asker => ({ name, revis
 describe('rights', () => {
   const permission = fc.record({ permType: fc.nat({ max: 2 }), key, rangeEnd });
 
-  /** Keys and ends are texts without a successor but this one, so gaps begin at an end. */
+  /** A key's immediate successor is the key plus "\0", so any gap between permissions starts at the end of one. */
   const includes = (keys: { key: string; rangeEnd: string }, one: string): boolean => {
     if (keys.rangeEnd === '') return one === keys.key;
     return one >= keys.key && (keys.rangeEnd === '\0' || one < keys.rangeEnd);
@@ -58,7 +59,7 @@ describe('rights', () => {
     );
   });
 
-  /** Others are refused when they are granted. */
+  /** `grantPermission` rejects any other range. */
   function isSound({ key: from, rangeEnd: end }: Permission): boolean {
     return end === '' || end === '\0' || end > from;
   }

@@ -1,4 +1,4 @@
-// Each fault of a request that shows without a store, as etcd 3.4 finds it.
+// Tests the request errors that can be detected without a store, following etcd 3.4.
 import type { MvccError, RequestOp, TxnRequest } from '@corral/mvcc';
 import {
   checkDeleteRange,
@@ -111,7 +111,7 @@ describe('a transaction', () => {
       txn({ success: [nested([deletionOf('b')]), nested([putOf('b')])] }),
       'duplicateKey',
     ],
-    // These two pass in etcd, whose check of overlaps misses them.
+    // etcd accepts the next two cases, because its overlap check misses them.
     [
       'nested: put, then deletion',
       txn({ success: [nested([putOf('b')]), nested([deletionOf('b')])] }),

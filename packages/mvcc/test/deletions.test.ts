@@ -1,4 +1,4 @@
-// Deletions of many keys at once, whose tombstones are made later.
+// Tests bulk deletions, whose individual tombstones are created lazily.
 import type { Event, Result } from '@corral/mvcc';
 import { MvccStore } from '@corral/mvcc';
 import { countVisits } from '@corral/mvcc/testing';

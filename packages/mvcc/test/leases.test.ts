@@ -1,4 +1,4 @@
-// Leases and what hangs on them.
+// Tests leases and their attached keys.
 import { MvccStore } from '@corral/mvcc';
 import { expect, it } from 'vitest';
 import { deleteRange, put, range } from './support/requests.js';

@@ -1,4 +1,5 @@
-// Random requests to our store and to a real etcd, both fresh: same answers, revisions and events.
+// Sends the same random requests to our store and to a real etcd, both initially empty, and
+// compares responses, revisions and events.
 import { existsSync } from 'node:fs';
 import type {
   Compare,
@@ -75,7 +76,7 @@ it.runIf(hasEtcd)('a real etcd answers the same', async () => {
 });
 
 const everything = { key: '\0', rangeEnd: '\0', filters: [], prevKv: true };
-/** etcd 3.4 has forgotten deletions of the compacted revision itself. */
+/** Start after the compacted revision, because etcd 3.4 drops the deletions of that revision. */
 const oldest = (store: MvccStore): number => Math.max(store.compactRevision + 1, 1);
 
 function ourHistory(store: MvccStore): unknown[] {
@@ -89,10 +90,10 @@ function ourHistory(store: MvccStore): unknown[] {
   }));
 }
 
-/** The events that etcd gives up to the newest revision. */
+/** Returns etcd's events up to the current revision. */
 async function historyOf(url: string, store: MvccStore): Promise<unknown[]> {
   const events: { kv: { mod_revision: string } }[] = [];
-  // Nothing has changed since the compaction: etcd would wait for a change.
+  // Nothing has changed since the compaction, so an etcd watch would block.
   if (oldest(store) > store.revision) return events;
   const createRequest = { ...everything, startRevision: oldest(store) };
   await readStream(`${url}/watch`, { createRequest }, (result) => {
@@ -104,7 +105,7 @@ async function historyOf(url: string, store: MvccStore): Promise<unknown[]> {
 
 type Asked = { readonly ours: unknown; readonly path: string; readonly body: unknown };
 
-/** Our answer, and what asks etcd for the same. */
+/** Applies a request to our store. Returns our response, and the path and body of the equivalent etcd request. */
 function run(store: MvccStore, one: Request): Asked {
   switch (one.kind) {
     case 'put':
@@ -123,7 +124,7 @@ function run(store: MvccStore, one: Request): Asked {
     }
     case 'txn': {
       const recent = recentTxn(store, one.request);
-      // etcd dies of a put that ignores the value of a key which the transaction has just deleted.
+      // etcd crashes on a put with ignoreValue for a key that the same transaction has just deleted.
       if (ignores(recent))
         return run(store, { kind: 'txn', request: { ...recent, success: [], failure: [] } });
       const error = checkTxn(recent, 128);
@@ -153,14 +154,14 @@ function run(store: MvccStore, one: Request): Asked {
 const plain = (result: Result<object>): unknown =>
   result.ok ? answerJson(result.response) : texts[result.error];
 
-/** Small numbers become revisions around the newest one. */
+/** Maps a small number to a revision near the current one. */
 const near = (store: MvccStore, back: number): number =>
   back === 0 ? 0 : Math.max(store.revision + 2 - back, 1);
 
 function recentRange(store: MvccStore, asked: RangeRequest): RangeRequest {
   return {
     ...asked,
-    // etcd cuts before it sorts when a target but no order is given.
+    // etcd applies the limit before sorting if a sort target is given without an order.
     limit: asked.sortOrder === 0 && asked.sortTarget !== 0 ? 0 : asked.limit,
     revision: near(store, asked.revision),
     minModRevision: near(store, asked.minModRevision),
@@ -183,7 +184,7 @@ function recentTxn(store: MvccStore, { compare, success, failure }: TxnRequest):
   };
 }
 
-/** A transaction whose deletions have no end, and which ignores anything. */
+/** True if the transaction has both an open-ended deletion and a put that ignores its value or lease. */
 function ignores(request: TxnRequest): boolean {
   const text = JSON.stringify(answerJson(request));
   return (
@@ -191,7 +192,7 @@ function ignores(request: TxnRequest): boolean {
   );
 }
 
-/** The protocol has room for one value to compare with. */
+/** The protocol allows only one comparison value, so clear the others. */
 function withOneTarget(store: MvccStore, asked: Compare): Compare {
   const { result, target, key, rangeEnd } = asked;
   const none = { version: 0, createRevision: 0, modRevision: 0, value: '', lease: 0n };

@@ -1,4 +1,4 @@
-// Snapshots: the picture of a moment, whole or refused.
+// Tests snapshots, imports, revision bumps and the content hash.
 import { MvccSnapshotError, MvccStore } from '@corral/mvcc';
 import type { KeyValue } from '@corral/mvcc';
 import { describe, expect, it } from 'vitest';
@@ -29,7 +29,7 @@ function snapshotOf(store: MvccStore, maxBytes = 50): Uint8Array[] {
 const bytesOf = (store: MvccStore): Uint8Array =>
   Uint8Array.from(snapshotOf(store).flatMap((one) => [...one]));
 
-/** A version as another store has it; without a value it is a deletion. */
+/** Creates a version as another store would export it. Without a value, it is a deletion. */
 const change = (modRevision: number, key: string, value?: string): KeyValue => ({
   key,
   createRevision: value === undefined ? 0 : modRevision,

@@ -1,7 +1,7 @@
-// Random requests on the store and on the naive model, step by step: same answers, same refusals, same
-// news for every watcher, whenever it pauses and however compaction goes on. A second member lags behind
-// and goes on from a snapshot now and then: in the end it is equal, and its watchers have missed nothing.
-// Long reads go on in parts between all that, and give what there was when they began.
+// Runs random requests against both the store and a naive model. Responses, errors and watch events
+// must match, whenever watchers pause and however compaction proceeds. A second, lagging member
+// occasionally restores a snapshot. It must end up equal, and its watchers must miss nothing.
+// Incremental reads are interleaved with all of this, and must return the state at their start.
 import type { Result, SnapshotInProgress } from '@corral/mvcc';
 import { NaiveStore } from '@corral/mvcc/testing';
 import { MvccStore, checkTxn } from '@corral/mvcc';
@@ -28,9 +28,9 @@ const kinds = {
     request: arbitrary.readTxn.filter((request) => checkTxn(request, 128) === undefined),
     stepsMax: fc.integer({ min: 1, max: 4 }),
   }),
-  /** So many parts of each. */
+  /** The number of batches by which each pending read advances. */
   continueReads: fc.integer({ min: 1, max: 3 }),
-  /** So far from the newest revision. */
+  /** The distance from the current revision. */
   compact: fc.integer({ min: -1, max: 6 }),
   continueCompaction: fc.record({ versionsMax: fc.integer({ min: 1, max: 5 }), onSecond }),
   grant: lease,
@@ -57,14 +57,14 @@ const of = (kind: keyof Kinds): fc.Arbitrary<Step> =>
 
 const plain = (result: Result<unknown>): unknown => (result.ok ? result.response : result.error);
 
-/** A read under way, and what the model answered when it began. */
+/** An incremental read in progress, and the model's result from when it started. */
 type Reading = { readonly parts: Iterator<undefined, Result<unknown>>; readonly expected: unknown };
 
 class World {
   readonly #store = new MvccStore();
   readonly #model = new NaiveStore();
   readonly #watched: Watched[] = [];
-  /** Everything that was written, and how much of it the second member has. */
+  /** All applied steps. `#applied` counts how many of them the follower has. */
   readonly #log: Step[] = [];
   readonly #second = new MvccStore();
   #applied = 0;
@@ -79,7 +79,7 @@ class World {
     }
   }
 
-  /** The model goes first, since watchers compare with it from within the writes. */
+  /** Applies the step to the model first, because watchers compare against the model during the store's write. */
   run([kind, request]: Step): void {
     const step: Step =
       kind === 'compact' ? [kind, this.#store.revision - request] : ([kind, request] as Step);
@@ -95,7 +95,7 @@ class World {
     expect(this.#store.bytes).toBe(this.#model.bytes);
   }
 
-  /** Both members can read the same of each revision, and no watcher has missed anything. */
+  /** Checks that both members match the model at every revision, and that no watcher has missed an event. */
   check(): void {
     this.#continueReads(Infinity);
     while (this.#snapshot !== undefined) this.#pull(100);
@@ -219,7 +219,10 @@ class World {
     return request.onSecond ? this.#second : this.#store;
   }
 
-  /** A finished snapshot goes to the second member, if that is not further yet. */
+  /**
+   * Writes the next chunk. A finished snapshot is restored on the follower, unless the follower is
+   * already ahead of it.
+   */
   #pull(maxBytes: number): void {
     const { pull, at, chunks } = this.#snapshot ?? {};
     if (pull === undefined || at === undefined || chunks === undefined) return;
@@ -246,7 +249,7 @@ class World {
   }
 }
 
-/** Whoever reads between two parts sees no part of a revision. */
+/** Applies a step incrementally, and checks that reads in between never see a partial revision. */
 function applyInParts(store: MvccStore, step: Step): void {
   const [kind, request] = step;
   const parts =
@@ -275,7 +278,7 @@ function applyInParts(store: MvccStore, step: Step): void {
   }
 }
 
-/** Undefined: the step writes and reads nothing. */
+/** Returns undefined for steps that are not plain requests to the store. */
 function resultOf(store: MvccStore, [kind, request]: Step): Result<unknown> | undefined {
   switch (kind) {
     case 'put':

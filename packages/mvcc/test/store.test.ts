@@ -1,4 +1,4 @@
-// The rules of keys, revisions and transactions, one by one.
+// Example-based tests for keys, revisions and transactions.
 import type { Result } from '@corral/mvcc';
 import { MvccStore } from '@corral/mvcc';
 import { describe, expect, it } from 'vitest';

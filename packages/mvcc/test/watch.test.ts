@@ -1,4 +1,4 @@
-// What watchers are told, and what they find when they read on.
+// Tests live notifications and how lagging watchers catch up.
 import type { WatchReading } from '@corral/mvcc';
 import { MvccStore, checkWatch } from '@corral/mvcc';
 import { expect, it } from 'vitest';

@@ -1,46 +1,51 @@
-// Settings of one node; every field says its unit. `defaultConfig` holds etcd's numbers where etcd
-// has one.
+// Configuration of a Raft node. Field names include their unit. `defaultConfig` uses etcd's values
+// wherever etcd has an equivalent setting.
 import { RaftError } from './errors.js';
 import type { NodeId } from './messages.js';
 
-/** Chance, injected: a number in [0, 1). The kit's Prng fits. */
+/** Injected source of random numbers in [0, 1). The kit's `Prng` satisfies this type. */
 export type RandomSource = { next(): number };
 
 export type RaftConfig = {
   readonly id: NodeId;
-  /** Ticks without a leader before a pre-vote; the real time-out is random in [T, 2T). */
+  /** Ticks without a leader before an election starts. The actual timeout is randomized in [T, 2T). */
   readonly electionTicks: number;
-  /** Ticks between heartbeats of a leader. */
+  /** Ticks between the leader's heartbeats. */
   readonly heartbeatTicks: number;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
-  /** Bytes of entries in one append message, at the most (one entry always goes). */
+  /** Maximum size of the entries in one append message. A single larger entry is still sent. */
   readonly maxAppendBytes: number;
-  /** Append messages on the way to one follower, at the most. */
+  /** Maximum number of append messages in flight to one follower. */
   readonly maxInflightMessages: number;
-  /** Bytes on the way to one follower, at the most. */
+  /** Maximum number of bytes in flight to one follower. */
   readonly maxInflightBytes: number;
-  /** Bytes proposed and not yet committed, at the most; above it proposals are refused. */
+  /** Maximum size of the uncommitted entries. Proposals that would exceed it are rejected. */
   readonly maxUncommittedBytes: number;
-  /** Bytes of committed entries in one Ready, at the most (one entry always goes). */
+  /** Maximum size of the committed entries in one Ready. A single larger entry is still returned. */
   readonly maxCommittedBytes: number;
   /**
-   * A commit index waits this long for entries to travel with, before it gets a message of its own; 0:
-   * not at all. Followers whose clients wait for it get it at once. A follower with a delay above 0 leaves such
-   * a message unanswered if it has answered an append since its last tick.
+   * How long the leader waits for an append to carry a new commit index before it sends the index
+   * in a heartbeat. 0 disables the delay, and followers with a waiting client are always notified
+   * immediately. With a nonzero delay, a follower does not reply to such a heartbeat if it has
+   * replied to an append since its last tick.
    */
   readonly commitDelayMs: number;
   /**
-   * A member that asks for a read counts as one that has confirmed it. With three voters such a read needs no round of
-   * heartbeats then. The host has to see to it that a member asks only its own leader, after the read has begun.
+   * Counts the member that requests a read index toward the quorum that confirms the read. With
+   * three voters, such a read needs no heartbeat round. The host must ensure that a member sends
+   * the request only to its current leader, and only after the read has started.
    */
   readonly askerConfirms?: boolean;
-  /** Quick failover: delay per rank among the other members, and the random part on top. */
+  /**
+   * A fast election starts after `quickRankMs` times the member's rank among the remaining voters,
+   * plus a random jitter of up to `quickJitterMs`.
+   */
   readonly quickRankMs: number;
   readonly quickJitterMs: number;
   /**
-   * Quick failover: how often a quick round is tried. 0: every election waits for its time-out, whatever
-   * the transport knows of the leader.
+   * Maximum number of attempts in a fast election. 0 disables fast elections, so members wait for
+   * the election timeout even if the transport knows that the leader is gone.
    */
   readonly quickAttempts: number;
   readonly random: RandomSource;
@@ -62,7 +67,7 @@ export const defaultConfig: Omit<RaftConfig, 'id' | 'random'> = {
   quickAttempts: 10,
 };
 
-/** Throws RaftError E_RAFT_CONFIG naming the field. */
+/** Throws an E_RAFT_CONFIG `RaftError` that names the invalid field. */
 export function validateConfig(config: RaftConfig): void {
   if (config.id === '') throw new RaftError('E_RAFT_CONFIG', 'id must not be empty');
   positive('electionTicks', config.electionTicks);

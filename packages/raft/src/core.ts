@@ -1,5 +1,5 @@
-// The state of one member and the transitions between roles. What a role does with a message is in
-// follower.ts, election.ts and leader.ts; the way in from outside is node.ts.
+// The state of one member and its transitions between roles. Message handling for each role is in
+// follower.ts, election.ts and leader.ts. The public interface is in node.ts.
 import { defaultConfig } from './config.js';
 import type { RaftConfig } from './config.js';
 import { invariant } from './errors.js';
@@ -20,17 +20,20 @@ import type { FailedRead, ReadState, Role, WakeRequest } from './ready.js';
 
 const noData = new Uint8Array(0);
 
-/** A quick election that is under way: no leader is there for certain, or it was long out of reach. */
+/**
+ * A fast election in progress. One starts when the leader's process is known to be gone, or when
+ * connectivity returns after a failed pre-vote.
+ */
 export type QuickRound = {
   attemptsLeft: number;
   readonly rank: number;
-  /** The leader whose process is gone; undefined where links have come back. */
+  /** The leader whose process is gone. Undefined if restored connectivity triggered the election. */
   readonly lost: NodeId | undefined;
-  /** This member has voted for another, which may be about to lead. */
+  /** True if this member has voted for another candidate, which may be about to become leader. */
   awaitsWinner: boolean;
 };
 
-/** What voters are asked for. `transfer`: the leader wanted this election. */
+/** The kind of vote being requested. `transfer` means that the election is part of a leadership transfer. */
 export type ElectionRound = { readonly preVote: boolean; readonly transfer: boolean };
 
 export class Core {
@@ -41,10 +44,10 @@ export class Core {
   vote: NodeId | undefined;
   leader: NodeId | undefined = undefined;
   commit: Index;
-  /** The highest index handed out to be applied. */
+  /** The highest index that a Ready has passed to the host to apply. */
   applied: Index;
   voters: Set<NodeId>;
-  /** They get the log like voters, and count for no majority. */
+  /** Learners receive the log like voters, but do not count toward a quorum. */
   learners: Set<NodeId>;
 
   electionElapsed = 0;
@@ -53,43 +56,52 @@ export class Core {
   electionRound: ElectionRound = { preVote: false, transfer: false };
   quick: QuickRound | undefined = undefined;
   wakeToken = 0;
-  /** A single voter that has voted for itself in this term and waits for its disk. */
+  /**
+   * The term in which this member, as the only voter, has voted for itself and is waiting for the
+   * vote to be persisted.
+   */
   soloElection: Term | undefined = undefined;
-  /** This follower has answered an append since its last tick, and its last new connection. */
+  /** True if this follower has replied to an append since both its last tick and its last new connection. */
   hasReplied = false;
 
-  // leader only
+  // Leader-only state.
   heartbeatElapsed = 0;
   readonly progress = new Map<NodeId, Progress>();
   readonly reads = new ReadIndex();
   uncommittedBytes = 0;
-  /** A membership entry that has not been handed out to be applied. */
+  /** Index of the membership entry that has not yet been passed to the host to apply. */
   pendingChange: Index | undefined = undefined;
   transferee: NodeId | undefined = undefined;
   transferElapsed = 0;
-  /** The removal of this leader is committed: it tells the others, then steps down. */
+  /** True once this leader's own removal is committed. The leader notifies the other members, then steps down. */
   leaving = false;
-  /** The round of heartbeats that tells them, and the ticks since. */
+  /**
+   * The heartbeat round that announces this leader's removal. `leavingElapsed` counts the ticks
+   * since the removal was committed.
+   */
   leavingRound: number | undefined = undefined;
   leavingElapsed = 0;
-  /** The removals that this leader has committed: who does not hold the entry yet is told once it does. */
+  /**
+   * Log index of each removal that this leader has committed but not yet announced to the removed
+   * member. The member is notified once it has the entry.
+   */
   readonly farewells = new Map<NodeId, Index>();
-  /** Something changed that the followers should be told of. */
+  /** True if the next Ready must send updates to the followers. */
   broadcastDue = false;
-  /** What the followers are told to be committed when the wake comes, unless they know by then. */
+  /** The commit index to send at the next wake-up, to any follower that has not received it by then. */
   commitNotice: Index | undefined = undefined;
 
-  // effects that the next Ready takes
+  // Effects to return in the next Ready.
   outbox: Message[] = [];
-  /** May leave only when everything handed out so far is durable. */
+  /** Messages that may be sent only after all state from this and earlier Readys is durable. */
   outboxAfterSave: Message[] = [];
   confirmedReads: ReadState[] = [];
   failedReads: FailedRead[] = [];
   wake: WakeRequest | undefined = undefined;
   snapshotToInstall: SnapshotMeta | undefined = undefined;
-  /** Membership entries that are committed; that they are is not known to be durable here yet. */
+  /** Indexes of committed membership entries whose commit is not yet known to be durable on this member. */
   unsavedChanges: Index[] = [];
-  /** Messages that made no sense. */
+  /** Number of invalid messages dropped. */
   dropped = 0;
 
   constructor(config: RaftConfig, recovered: Recovered) {
@@ -122,13 +134,13 @@ export class Core {
     return this.voters.has(this.config.id);
   }
 
-  /** True while this member has heard from a leader within the least election time-out. */
+  /** True if this member has heard from a leader within the minimum election timeout. */
   get inLease(): boolean {
     if (!this.config.checkQuorum && !this.config.preVote) return false;
     return this.leader !== undefined && this.electionElapsed < this.config.electionTicks;
   }
 
-  /** Something waits for the next Ready to take it. */
+  /** True if any effect is waiting for the next Ready. */
   get hasEffects(): boolean {
     return (
       this.outbox.length > 0 ||
@@ -140,7 +152,6 @@ export class Core {
     );
   }
 
-  /** A Ready has taken them. */
   forgetEffects(): void {
     this.outbox = [];
     this.outboxAfterSave = [];
@@ -199,7 +210,8 @@ export class Core {
       if (entry?.kind === 'membership') this.pendingChange = i;
     }
     for (const member of [...this.voters, ...this.learners]) this.addProgress(member);
-    // An entry of the own term: only through it may older entries be counted as committed (5.4.2).
+    // Entries from earlier terms can be committed only by committing an entry from the current term
+    // (5.4.2).
     this.append('empty', noData, undefined);
   }
 
@@ -207,12 +219,13 @@ export class Core {
     if (node === this.id) return;
     const { maxInflightMessages: messages, maxInflightBytes: bytes } = this.config;
     const progress = new Progress(this.log.lastIndex + 1, { messages, bytes });
-    // A new leader is not deposed before everybody had time to answer once.
+    // Start out as active, so that CheckQuorum does not depose a new leader before the followers
+    // have had time to reply.
     progress.recentlyActive = true;
     this.progress.set(node, progress);
   }
 
-  /** Appends an entry of the own term at the end of the log. */
+  /** Appends an entry with the current term to the log. */
   append(kind: Entry['kind'], data: Uint8Array, change: MembershipChange | undefined): Entry {
     const entry = { index: this.log.lastIndex + 1, term: this.term, kind, data, change };
     this.log.push(entry);
@@ -221,7 +234,7 @@ export class Core {
     return entry;
   }
 
-  /** The commit index moves on; membership changes below it take effect now. */
+  /** Advances the commit index. Newly committed membership changes take effect immediately. */
   advanceCommit(index: Index): void {
     invariant(
       index <= this.log.lastIndex,
@@ -242,14 +255,15 @@ export class Core {
     this.broadcastDue = true;
   }
 
-  /** Leaves now: depends on nothing that has still to be saved. */
+  /** Queues a message that does not depend on unsaved state, so the host can send it immediately. */
   send(message: Message): void {
     this.outbox.push(message);
   }
 
   /**
-   * Leaves when term, vote and log of this moment are durable. Several acknowledgements to the leader
-   * of a term become one, of the highest index: what was acknowledged in a term stays true in it.
+   * Queues a message to send once the current term, vote and log are durable. Consecutive
+   * acknowledgments in the same term are merged into the one with the highest index, because an
+   * acknowledgment stays valid for the whole term.
    */
   sendAfterSave(message: Message): void {
     const last = this.outboxAfterSave.at(-1);
@@ -264,9 +278,10 @@ export class Core {
   }
 
   /**
-   * A removed member, whose log is known to match up to `match`, learns of its removal once it holds
-   * the entry. It may then switch itself off; so it must not hear of it before this leader's disk
-   * has: a leader that restarts as one of two voters would wait for the other for ever.
+   * Notifies a removed member that its removal is committed, provided that its log (which matches
+   * up to `match`) contains the entry. The member may then shut down, so the message must wait
+   * until the commit is durable on this leader. Otherwise the leader could restart as one of two
+   * voters and wait forever for the other.
    */
   sayFarewell(to: NodeId, match: Index): void {
     const removal = this.farewells.get(to);

@@ -1,13 +1,17 @@
-// Elections: pre-vote (dissertation 9.6), votes (3.4, 3.6.1), leadership transfer (3.10) and the
-// quick election after evidence that the leader's process is gone, or when links come back.
+// Elections: PreVote (dissertation 9.6), voting (3.4, 3.6.1), leadership transfer (3.10), and the
+// fast election that starts when the leader's process is known to be gone or when connectivity
+// returns.
 import type { Core, ElectionRound } from './core.js';
 import type { NodeId, TimeoutNow, VoteReply, VoteRequest } from './messages.js';
 import { tallyVotes } from './quorum.js';
 
-/** Milliseconds before a quick round that came to nothing is tried again. */
+/** Delay before an unsuccessful fast election is retried. */
 const quickRetryMs = 20;
 
-/** Starts an election: a pre-vote round first unless that is off or the leader asked for it. */
+/**
+ * Starts an election. A pre-vote round comes first, unless PreVote is disabled or this is a
+ * leadership transfer.
+ */
 export function campaign(core: Core, transfer = false): void {
   if (!core.isVoter || core.role === 'leader' || waitsForOwnDisk(core)) return;
   if (core.config.preVote && !transfer) {
@@ -20,7 +24,7 @@ export function campaign(core: Core, transfer = false): void {
   countVotes(core);
 }
 
-/** A tick of a member that does not lead. */
+/** Advances the election timer of a member that is not the leader. */
 export function tickElection(core: Core): void {
   core.hasReplied = false;
   core.electionElapsed += 1;
@@ -29,10 +33,11 @@ export function tickElection(core: Core): void {
   campaign(core);
 }
 
-/** Asks for this member's vote; the term has been dealt with already. */
+/** Handles a vote request. The caller has already processed the message's term. */
 export function onVoteRequest(core: Core, message: VoteRequest): void {
-  // A vote that is held up by its disk would depose just after it has won this member, or another one that has
-  // its vote.
+  // During a fast election, reject pre-votes while this member is a candidate or has voted for one.
+  // Otherwise a vote request delayed by the sender's disk could depose the winner right after the
+  // election.
   const isDecided =
     core.quick !== undefined && (core.role === 'candidate' || core.quick.awaitsWinner);
   const free =
@@ -43,7 +48,7 @@ export function onVoteRequest(core: Core, message: VoteRequest): void {
   if (granted && !message.preVote) {
     core.vote = message.from;
     core.resetElectionTimer();
-    // Somebody is about to lead: leave it the time.
+    // Give the candidate time to win before retrying the fast election.
     if (core.quick !== undefined) {
       core.quick.awaitsWinner = true;
       requestQuickWake(core, quickRetryMs);
@@ -54,7 +59,7 @@ export function onVoteRequest(core: Core, message: VoteRequest): void {
 
 export function replyToVote(core: Core, message: VoteRequest, granted: boolean): void {
   const { preVote } = message;
-  // A granted pre-vote speaks of the term that was asked for; a refusal tells the own term.
+  // A granted pre-vote carries the requested term. A rejection carries this member's current term.
   const term = granted && preVote ? message.term : core.term;
   const reply: VoteReply = {
     kind: 'voteReply',
@@ -71,20 +76,21 @@ export function replyToVote(core: Core, message: VoteRequest, granted: boolean):
 export function onVoteReply(core: Core, message: VoteReply): void {
   const expected = message.preVote ? 'preCandidate' : 'candidate';
   if (core.role !== expected) return;
-  // A grant of an earlier round, for a term that has come by now.
+  // Ignore a stale grant from an earlier pre-vote round, whose term has already been reached.
   if (message.preVote && message.granted && message.term !== core.term + 1) return;
   if (!core.votes.has(message.from)) core.votes.set(message.from, message.granted);
   countVotes(core);
 }
 
-/** The leader asks this member to lead. */
+/** Handles the leader's request to take over leadership. */
 export function onTimeoutNow(core: Core, message: TimeoutNow): void {
   if (core.leader === message.from) campaign(core, true);
 }
 
 /**
- * The leader's process is gone (its connection was reset or ended, and dialling it is refused).
- * Lifts the own lease and starts a pre-vote after a delay by rank, so that the first goes alone.
+ * Called when the leader's process is gone: its connection was reset or closed, and reconnecting
+ * was refused. Ends the leader lease and schedules a pre-vote. The delay depends on this member's
+ * rank, so the first candidate runs unopposed.
  */
 export function leaderLost(core: Core, leader: NodeId): void {
   if (core.leader !== leader || core.role === 'leader' || core.config.quickAttempts === 0) return;
@@ -93,8 +99,9 @@ export function leaderLost(core: Core, leader: NodeId): void {
 }
 
 /**
- * A voter can be reached, again or for the first time. A member that has asked in vain for a while asks all
- * anew, by rank: links come back to everybody at once, and candidates of one term take each other's votes.
+ * Called when a connection to a voter is established. If this member's pre-vote has been stalled
+ * for at least a tick, it starts a fast election. The delay by rank avoids a split vote, since
+ * connectivity returns to all members at once.
  */
 export function onReachable(core: Core, node: NodeId): void {
   const askedInVain = core.role === 'preCandidate' && core.electionElapsed > 0;
@@ -109,7 +116,7 @@ function hurry(core: Core, lost: NodeId | undefined): void {
   requestQuickWake(core, 0);
 }
 
-/** The time of a quick round has come (again). */
+/** Starts the next attempt of a fast election when its timer fires. */
 export function onWake(core: Core, token: number): void {
   const { quick } = core;
   if (token !== core.wakeToken || quick === undefined) return;
@@ -120,7 +127,7 @@ export function onWake(core: Core, token: number): void {
   quick.attemptsLeft -= 1;
   quick.awaitsWinner = false;
   requestQuickWake(core, quickRetryMs);
-  // Votes of a real election may be waiting for a disk: do not throw them away.
+  // Do not restart a real election, because its votes may only be waiting for a disk write.
   if (core.role !== 'candidate') campaign(core);
 }
 
@@ -136,7 +143,7 @@ function requestVotes(core: Core, round: ElectionRound): void {
   for (const voter of core.voters) askForVote(core, voter);
 }
 
-/** Asks one voter that has not answered. (5.1: servers retry) */
+/** Sends a vote request to a voter that has not replied yet (5.1: servers retry). */
 function askForVote(core: Core, to: NodeId): void {
   const { electionRound: round, log, role, votes, voters } = core;
   if (role !== 'candidate' && role !== 'preCandidate') return;
@@ -154,15 +161,19 @@ function askForVote(core: Core, to: NodeId): void {
   else core.sendAfterSave(request);
 }
 
-/** A single voter needs nobody but its disk: another term would only make it wait again. */
+/**
+ * A single voter only has to persist its own vote. Starting another term would only make it wait
+ * for the disk again.
+ */
 function waitsForOwnDisk(core: Core): boolean {
   return core.role === 'candidate' && core.soloElection === core.term;
 }
 
 function countVotes(core: Core): void {
   const { quick, voters, votes } = core;
-  // Who was refused does not wait for the vote of a process that is gone: two candidates of one term would
-  // hold each other up. It may be back, though, and grant one.
+  // After one rejection, count the lost leader's missing vote as a rejection too. Otherwise two
+  // candidates in the same term would block each other. Until then, the lost leader may come back
+  // and grant its vote.
   const isRefused = [...votes.values()].includes(false);
   const lost = isRefused ? quick?.lost : undefined;
   const isGone = lost !== undefined && !votes.has(lost);
@@ -179,7 +190,7 @@ function countVotes(core: Core): void {
   } else if (core.role === 'candidate' && core.voters.size > 1) {
     core.becomeLeader();
   } else if (core.role === 'candidate') {
-    // Alone: the own vote is the majority, but it counts only once it is durable.
+    // A single voter's own vote is a majority, but it counts only once it is durable.
     core.soloElection = core.term;
   }
 }

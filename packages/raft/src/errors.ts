@@ -1,9 +1,9 @@
-// The core's errors. An expected refusal is a value (ready.ts); these two mean that somebody made a
-// mistake the node cannot live with.
+// Errors thrown by the core. Expected rejections are return values (see ready.ts). These errors
+// indicate a mistake that the node cannot recover from.
 
 export type RaftErrorCode = 'E_RAFT_CONFIG' | 'E_RAFT_INVARIANT';
 
-/** E_RAFT_CONFIG: settings that make no sense. E_RAFT_INVARIANT: state that must not be. */
+/** E_RAFT_CONFIG means an invalid configuration. E_RAFT_INVARIANT means that an invariant was violated. */
 export class RaftError extends Error {
   readonly code: RaftErrorCode;
 
@@ -14,7 +14,7 @@ export class RaftError extends Error {
   }
 }
 
-/** Throws when `condition` is false: the process has to end and be restarted from disk. */
+/** Throws if `condition` is false. The process must then exit and recover from disk. */
 export function invariant(condition: boolean, message: string): asserts condition {
   if (!condition) throw new RaftError('E_RAFT_INVARIANT', message);
 }

@@ -1,4 +1,4 @@
-// What a member does with the messages of its leader.
+// How a follower handles messages from its leader.
 import type { Core } from './core.js';
 import { invariant } from './errors.js';
 import type { Append, AppendReply, Heartbeat, InstallSnapshot } from './messages.js';
@@ -6,7 +6,7 @@ import type { Append, AppendReply, Heartbeat, InstallSnapshot } from './messages
 export function onAppend(core: Core, message: Append): void {
   const { prevIndex, prevTerm, entries, commit } = message;
   if (prevIndex < core.commit) {
-    // An old message: everything it speaks of is known to match up to the commit index.
+    // The message is stale. The log is already known to match the leader's up to the commit index.
     reply(core, message.from, { accepted: true, index: core.commit, hintIndex: 0, hintTerm: 0 });
     return;
   }
@@ -19,7 +19,7 @@ export function onAppend(core: Core, message: Append): void {
   for (const entry of entries) {
     const known = core.log.term(entry.index);
     if (known === entry.term) continue;
-    // Only a real conflict cuts the log: a delayed, shorter message must not.
+    // Truncate only on a real conflict. A delayed message with fewer entries must not shorten the log.
     if (known !== undefined) core.log.truncateFrom(entry.index, core.commit);
     core.log.push(entry);
   }
@@ -35,7 +35,8 @@ export function onHeartbeat(core: Core, message: Heartbeat): void {
       `at ${core.log.lastIndex}: entries that it had acknowledged are gone. Remove this ` +
       'member from the cluster and add it again with an empty data directory',
   );
-  // One that only tells a commit index needs no answer, as long as the leader hears from this member once a tick.
+  // A heartbeat that only advances the commit index needs no reply, as long as the leader hears
+  // from this member once per tick.
   const isNotice = message.commit > core.commit && message.readRound === 0;
   core.advanceCommit(message.commit);
   if (isNotice && core.hasReplied && core.config.commitDelayMs > 0) return;
@@ -48,7 +49,7 @@ export function onHeartbeat(core: Core, message: Heartbeat): void {
   });
 }
 
-/** The bytes of the snapshot are here already; this decides whether it is needed. */
+/** Decides whether to install a snapshot whose data the host has already received. */
 export function onSnapshot(core: Core, message: InstallSnapshot): void {
   const { meta } = message;
   const known = { accepted: true, index: core.commit, hintIndex: 0, hintTerm: 0 };
@@ -57,7 +58,8 @@ export function onSnapshot(core: Core, message: InstallSnapshot): void {
     return;
   }
   if (core.log.term(meta.index) === meta.term) {
-    // The log holds it: keep the entries after it, and only learn that it is committed.
+    // The log already contains the snapshot's last entry. Keep the log and only advance the commit
+    // index.
     core.advanceCommit(meta.index);
     reply(core, message.from, { ...known, index: meta.index });
     return;

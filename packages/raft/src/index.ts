@@ -1,8 +1,8 @@
-// The names that hosts may use.
+// The public API for hosts of the Raft core.
 
-// the node
+// The node
 export { RaftNode } from './node.js';
-// data
+// Messages and log data
 export type {
   Append,
   AppendReply,
@@ -22,7 +22,7 @@ export type {
   VoteReply,
   VoteRequest,
 } from './messages.js';
-// effects
+// Effects
 export type {
   FailedRead,
   ProgressStatus,
@@ -35,9 +35,9 @@ export type {
   Status,
   WakeRequest,
 } from './ready.js';
-// settings
+// Configuration
 export { defaultConfig, validateConfig } from './config.js';
 export type { RaftConfig, RandomSource } from './config.js';
-// errors
+// Errors
 export { RaftError } from './errors.js';
 export type { RaftErrorCode } from './errors.js';

@@ -1,4 +1,4 @@
-// What a leader does: take proposals, replicate, commit, confirm reads, hand over.
+// The leader's logic: proposals, replication, commits, read confirmation and leadership transfer.
 import type { Core } from './core.js';
 import { entryBytes } from './log.js';
 import type {
@@ -23,9 +23,10 @@ export function propose(core: Core, data: Uint8Array, askedBy?: NodeId): Propose
 }
 
 /**
- * One change at a time (4.1), the next when the host has applied the one before and can judge what
- * it has made of the members; and none before an entry of the own term is committed: otherwise two
- * leaders of different terms could each append one, with majorities that do not meet.
+ * Allows one membership change at a time (4.1). The next is accepted only after the host has
+ * applied the previous one and can validate against the resulting members. No change is accepted
+ * before an entry of the current term is committed. Otherwise leaders of two terms could each
+ * append a change, with majorities that do not overlap.
  */
 export function proposeMembership(core: Core, change: MembershipChange): Proposed | Refusal {
   const refusal = cannotPropose(core, 64 + change.context.length);
@@ -38,7 +39,8 @@ export function proposeMembership(core: Core, change: MembershipChange): Propose
   if (change.kind === 'remove' && votes && isAlone(core)) return refuse(core, 'last-voter');
   const { index, term } = core.append('membership', new Uint8Array(0), change);
   core.pendingChange = index;
-  // Whoever changes the membership looks at it next, and at any member.
+  // Send the commit to all members without delay, because a client that changes the membership
+  // usually reads it next, from any member.
   for (const node of core.progress.keys()) noteWaiting(core, node, index);
   return { ok: true, index, term };
 }
@@ -49,7 +51,7 @@ export function requestRead(
   askedBy?: NodeId,
 ): { readonly ok: true } | Refusal {
   if (core.role !== 'leader' || core.leaving) return refuse(core, 'not-leader');
-  // Before an entry of the own term is committed the commit index may be an old one (6.4).
+  // The commit index may be stale until an entry of the current term is committed (6.4).
   if (core.log.term(core.commit) !== core.term) core.reads.addEarly(id);
   else if (isConfirmedBy(core, askedBy)) core.confirmedReads.push({ id, index: core.commit });
   else core.reads.add(id);
@@ -59,8 +61,9 @@ export function requestRead(
 }
 
 /**
- * A round proves that a majority had no later term when the read had begun. The question proves that of the asker, who
- * took this member for its leader, and this member knows it of itself.
+ * A heartbeat round proves that a majority had no later term when the read started. The request
+ * itself proves this for the requester, which treated this member as its leader, and the leader
+ * knows its own term. If the two form a majority, no round is needed.
  */
 function isConfirmedBy(core: Core, asker: NodeId | undefined): boolean {
   if (asker === undefined || core.config.askerConfirms !== true) return false;
@@ -77,7 +80,7 @@ export function transferLeadership(core: Core, to: NodeId): { readonly ok: true 
   return { ok: true };
 }
 
-/** A tick of the leader: heartbeats, check-quorum, an end to a transfer that came to nothing. */
+/** Advances the leader's timers: heartbeats, CheckQuorum and the timeout of a leadership transfer. */
 export function tickLeader(core: Core): void {
   const { config } = core;
   core.electionElapsed += 1;
@@ -105,7 +108,7 @@ export function tickLeader(core: Core): void {
   for (const [to, progress] of core.progress) sendHeartbeat(core, to, progress);
 }
 
-/** A member that has just connected learns who leads without waiting for the next tick. */
+/** Sends a heartbeat to a member that has just connected, so that it learns of the leader before the next tick. */
 export function greet(core: Core, node: NodeId): void {
   const progress = core.progress.get(node);
   if (progress !== undefined) sendHeartbeat(core, node, progress);
@@ -138,7 +141,7 @@ export function onHeartbeatReply(core: Core, message: HeartbeatReply): void {
   const progress = core.progress.get(message.from);
   if (progress === undefined) return;
   progress.heardFrom();
-  // It is alive but lacks entries that were sent: something got lost. Ask where it stands.
+  // The follower is alive but lagging, so an append may have been lost. Probe for its position.
   if (progress.match < core.log.lastIndex) {
     core.broadcastDue = true;
     if (progress.next > core.log.lastIndex) {
@@ -150,14 +153,18 @@ export function onHeartbeatReply(core: Core, message: HeartbeatReply): void {
     isMajority(core, ids),
   );
   core.confirmedReads.push(...confirmed);
-  // A majority of those who stay has heard: they can elect one of them without this member.
+  // Step down once a majority of the remaining voters has confirmed this leader's removal. They can
+  // now elect a leader on their own.
   const { leavingRound } = core;
   if (leavingRound !== undefined && core.reads.confirmedRound >= leavingRound) {
     core.becomeFollower(core.term, undefined);
   }
 }
 
-/** Counts replicas; only entries of the own term commit by counting (5.4.2, figure 8). */
+/**
+ * Commits the highest index that a majority has replicated, but only if that entry is from the
+ * current term (5.4.2, figure 8).
+ */
 export function maybeCommit(core: Core): void {
   const matches: number[] = [];
   for (const voter of core.voters) {
@@ -170,10 +177,10 @@ export function maybeCommit(core: Core): void {
   core.reads.termCommitted();
 }
 
-/** Produces what the followers should get now. Called once a Ready, for all that came together. */
+/** Queues all pending messages for the followers. Called once per Ready, so that changes are batched. */
 export function broadcast(core: Core): void {
   core.broadcastDue = false;
-  // The last other voter may just have gone: nobody is left to confirm a round that is out.
+  // If the last other voter was just removed, no member is left to confirm the outstanding read rounds.
   if (isAlone(core)) core.confirmedReads.push(...core.reads.confirmAll(core.commit));
   else if (core.reads.hasWaiting) openReadRound(core);
   for (const [to, progress] of core.progress) replicate(core, to, progress);
@@ -203,7 +210,10 @@ function replicate(core: Core, to: NodeId, progress: Progress): void {
   }
 }
 
-/** Something is to be sent to it, or to be planned: without that an acknowledgement needs no turn. */
+/**
+ * True if something must be sent to the follower or scheduled for it. If not, its acknowledgment
+ * does not need a Ready.
+ */
 function hasNewsFor(core: Core, progress: Progress): boolean {
   if (progress.next <= core.log.lastIndex) return true;
   return (
@@ -215,12 +225,12 @@ function lacksCommit(core: Core, progress: Progress): boolean {
   return progress.commitSent < Math.min(core.commit, progress.match);
 }
 
-/** The commit index must not wait for entries to travel with. */
+/** True if the commit index must be sent now, without waiting for an append to carry it. */
 function isHurried(core: Core, progress: Progress): boolean {
   return core.config.commitDelayMs === 0 || progress.commitSent < progress.awaits;
 }
 
-/** The next entries may have taken the commit index along. Who has not heard of it is told now. */
+/** Sends the delayed commit index to every follower that has not received it with an append in the meantime. */
 export function onWake(core: Core, token: number): void {
   const { commitNotice } = core;
   if (token !== core.wakeToken || commitNotice === undefined) return;
@@ -233,7 +243,10 @@ export function onWake(core: Core, token: number): void {
   core.broadcastDue = true;
 }
 
-/** `prevTerm` is the term of the entry before the next one; without entries this only asks where the member stands. */
+/**
+ * `prevTerm` is the term of the entry before `progress.next`. An append without entries only probes
+ * the follower's position.
+ */
 function sendAppend(
   core: Core,
   to: NodeId,
@@ -258,7 +271,7 @@ function sendAppend(
 
 function sendSnapshot(core: Core, to: NodeId, progress: Progress): void {
   const meta = core.log.snapshot;
-  // A dead member has no use for it.
+  // Do not send a snapshot to a member that appears to be down.
   if (meta === undefined || !progress.recentlyActive) return;
   progress.snapshotSent(meta.index);
   core.send({ kind: 'snapshot', from: core.id, to, term: core.term, meta });
@@ -282,7 +295,7 @@ function sendTimeoutNow(core: Core, to: NodeId): void {
   core.send({ kind: 'timeoutNow', from: core.id, to, term: core.term });
 }
 
-/** A client of another member waits until the entries up to `index` are committed. */
+/** Records that a client of member `node` is waiting for the entries up to `index` to be committed. */
 function noteWaiting(core: Core, node: NodeId, index: Index): void {
   const progress = core.progress.get(node);
   if (progress !== undefined) progress.awaits = Math.max(progress.awaits, index);
@@ -292,7 +305,8 @@ function cannotPropose(core: Core, bytes: number): Refusal['reason'] | undefined
   if (core.role !== 'leader' || core.leaving) return 'not-leader';
   if (core.transferee !== undefined || isBeingRemoved(core)) return 'transferring';
   const { maxUncommittedBytes } = core.config;
-  // One proposal always goes, however large: otherwise it could never be made.
+  // A single proposal of any size is accepted if nothing is uncommitted. Otherwise it could never
+  // succeed.
   if (core.uncommittedBytes > 0 && core.uncommittedBytes + bytes > maxUncommittedBytes) {
     return 'too-much-uncommitted';
   }
@@ -300,15 +314,15 @@ function cannotPropose(core: Core, bytes: number): Refusal['reason'] | undefined
 }
 
 /**
- * Nothing follows the leader's own removal until that is committed. Otherwise the log of the
- * removed member could be longer than those of all who stay but do not know of the removal yet and
- * need its vote: it would refuse them, cannot lead itself, and the cluster would stand still.
+ * The leader appends nothing after its own removal. Otherwise its log could be longer than those of
+ * the remaining voters, which need its vote until they learn of the removal. It would reject their
+ * vote requests but could not become leader itself, so the cluster would deadlock.
  */
 function isBeingRemoved(core: Core): boolean {
   return removalPending(core) === core.id;
 }
 
-/** Whom the membership change in the log that is not applied yet removes. */
+/** Returns the member that the unapplied membership change removes, if any. */
 function removalPending(core: Core): NodeId | undefined {
   if (core.pendingChange === undefined) return undefined;
   const change = core.log.at(core.pendingChange)?.change;

@@ -1,17 +1,17 @@
-// The log as this member has it: a tail of entries in memory behind a base (what a snapshot stands
-// for, or what was compacted). Entries up to `stableIndex` are known to be durable here. Gapless by
-// construction; whoever truncates below the commit index is wrong, and is stopped.
+// A member's in-memory log: the entries after a base index, where the base is the end of a snapshot
+// or of the compacted prefix. Entries up to `stableIndex` are known to be durable. Invariants
+// reject gaps and the truncation of committed entries.
 import { invariant } from './errors.js';
 import type { Entry, Index, SnapshotMeta, Term } from './messages.js';
 
 export class Log {
   #entries: Entry[];
-  /** Index and term of the entry just before the first one held. */
+  /** Index and term of the entry just before the first one in `#entries`. */
   #baseIndex: Index;
   #baseTerm: Term;
   #snapshot: SnapshotMeta | undefined;
   #stableIndex: Index;
-  /** Entries up to here have been handed out to be saved. */
+  /** The highest index that a Ready has passed to the host to persist. */
   #handedIndex: Index;
   #lastSlice: { lo: Index; maxBytes: number; entries: readonly Entry[] } | undefined;
 
@@ -58,7 +58,7 @@ export class Log {
     return this.#snapshot;
   }
 
-  /** Undefined when the entry is not held (compacted, or beyond the end). Index 0 has term 0. */
+  /** Returns undefined if the entry is compacted or past the end of the log. Index 0 has term 0. */
   term(index: Index): Term | undefined {
     if (index === this.#baseIndex) {
       return index === 0 || this.#baseTerm > 0 ? this.#baseTerm : undefined;
@@ -71,8 +71,8 @@ export class Log {
   }
 
   /**
-   * The entries from `lo` on, as many as fit into `maxBytes` but at least one. The same question gives
-   * the same array, so that a host encodes it once for several followers.
+   * Returns as many entries from `lo` as fit in `maxBytes`, but at least one. Repeated calls with
+   * the same arguments return the same array, so the host can encode it once for several followers.
    */
   slice(lo: Index, maxBytes: number): readonly Entry[] {
     const known = this.#lastSlice;
@@ -90,14 +90,13 @@ export class Log {
     return entries;
   }
 
-  /** Appends at the end. */
   push(entry: Entry): void {
     invariant(entry.index === this.lastIndex + 1, 'an entry does not follow the last one');
     this.#entries.push(entry);
     this.#lastSlice = undefined;
   }
 
-  /** Drops `index` and everything after it. Never below `commit`. */
+  /** Removes the entry at `index` and all later entries. `index` must be above `commit`. */
   truncateFrom(index: Index, commit: Index): void {
     invariant(index > commit, `entry ${index} is committed and cannot be replaced`);
     this.#entries.length = index - this.#baseIndex - 1;
@@ -106,19 +105,22 @@ export class Log {
     this.#lastSlice = undefined;
   }
 
-  /** Entries that have not been handed out to be saved yet; hands them out. */
+  /** Returns the entries not yet passed to the host to persist, and marks them as submitted. */
   takeUnhanded(): readonly Entry[] {
     const entries = this.#entries.slice(this.#handedIndex - this.#baseIndex);
     this.#handedIndex = this.lastIndex;
     return entries;
   }
 
-  /** What was handed out up to `index` is durable. (What replaced it since has to be handed out.) */
+  /**
+   * Marks submitted entries up to `index` as durable. Entries that have replaced them since must be
+   * submitted first.
+   */
   markStable(index: Index): void {
     this.#stableIndex = Math.max(this.#stableIndex, Math.min(index, this.#handedIndex));
   }
 
-  /** A durable snapshot of `meta` exists; entries before `keepFrom` may go. */
+  /** Records `meta` as the latest durable snapshot, and discards the entries that it covers before `keepFrom`. */
   compact(meta: SnapshotMeta, keepFrom: Index): void {
     if (this.#snapshot !== undefined && meta.index <= this.#snapshot.index) return;
     this.#snapshot = meta;
@@ -131,7 +133,7 @@ export class Log {
     this.#baseTerm = baseTerm;
   }
 
-  /** Where the newest entries up to `index` begin that are within both limits. */
+  /** Returns the first index of the longest run of entries that ends at `index` and fits both limits. */
   tailStart(index: Index, entriesMax: number, bytesMax: number): Index {
     let start = index + 1;
     let bytes = 0;
@@ -143,7 +145,7 @@ export class Log {
     return start;
   }
 
-  /** Replaces everything by a snapshot. */
+  /** Replaces the whole log with a snapshot. */
   restore(meta: SnapshotMeta): void {
     this.#snapshot = meta;
     this.#entries = [];
@@ -154,14 +156,14 @@ export class Log {
     this.#lastSlice = undefined;
   }
 
-  /** True when a log that ends at (index, term) is at least as new as this one (5.4.1). */
+  /** True if a log that ends at (`index`, `term`) is at least as up to date as this one (5.4.1). */
   isUpToDate(index: Index, term: Term): boolean {
     return term > this.lastTerm || (term === this.lastTerm && index >= this.lastIndex);
   }
 
   /**
-   * The highest index at or below `index` whose term is at most `term`, or else the one before the first
-   * entry held; for fast back-off (5.3).
+   * Returns the highest index at or below `index` whose term is at most `term`, or the index before
+   * the first held entry if there is none. Used to backtrack quickly after a conflict (5.3).
    */
   lastIndexWithTermAtMost(index: Index, term: Term): Index {
     let candidate = Math.min(index, this.lastIndex);
@@ -170,7 +172,7 @@ export class Log {
   }
 }
 
-/** What an entry counts for in limits: its data and a fixed overhead. */
+/** The size of an entry for the purpose of limits: its data plus a fixed overhead. */
 export function entryBytes(entry: Entry | undefined): number {
   if (entry === undefined) return 0;
   return 16 + (entry.change === undefined ? entry.data.length : 64 + entry.change.context.length);

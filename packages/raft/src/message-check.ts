@@ -1,5 +1,5 @@
-// Is a message well formed? Peers are trusted to follow the protocol, but a bug or a damaged frame
-// must cost no more than the message.
+// Validates incoming messages. Peers are trusted to follow the protocol, but a bug or a corrupt
+// frame must not cost more than that one message.
 import type { Entry, Message, SnapshotMeta } from './messages.js';
 
 export function isWellFormed(message: Message): boolean {

@@ -1,29 +1,31 @@
-// What members say to each other, and what a log holds. Data only: encoding belongs to the host.
-// Message names follow the Raft dissertation; "append" is AppendEntries, "heartbeat" an
-// AppendEntries that carries no entries and is never answered with a conflict.
+// Types of Raft messages and log entries. Encoding them is the host's job. Names follow the Raft
+// dissertation: "append" is AppendEntries, and "heartbeat" is an AppendEntries without entries that
+// never gets a conflict reply.
 
 declare const brand: unique symbol;
 
-/** A member's identity: opaque to the core, ordered as text. */
+/** A member's ID. The core treats it as an opaque string and sorts it lexicographically. */
 export type NodeId = string & { readonly [brand]?: 'NodeId' };
-/** A term; starts at 0, grows only. */
+/** A Raft term. Starts at 0 and only increases. */
 export type Term = number;
 /** A position in the log; the first entry has index 1. */
 export type Index = number;
 
 /**
- * One change of the membership (dissertation 4.1: one server at a time). "add" makes a voter, also of a
- * learner; "addLearner" makes a member that gets the log and counts for no majority (4.2.1); "remove"
- * unmakes both; "update" changes only what hosts know of a member, which may not vote yet.
+ * A single-server membership change (dissertation 4.1).
+ * - "add" adds a voter or promotes a learner.
+ * - "addLearner" adds a member that receives the log but does not count toward a quorum (4.2.1).
+ * - "remove" removes a voter or a learner.
+ * - "update" changes only the host's information about a member, which need not be a voter yet.
  */
 export type MembershipChange = {
   readonly kind: 'add' | 'remove' | 'update' | 'addLearner';
   readonly node: NodeId;
-  /** Opaque to the core (peer addresses, for instance). */
+  /** Host data that is opaque to the core, such as peer addresses. */
   readonly context: Uint8Array;
 };
 
-/** One log entry. All entries have one shape; `change` is set on membership entries only. */
+/** A log entry. All kinds share one shape, and only membership entries set `change`. */
 export type Entry = {
   readonly index: Index;
   readonly term: Term;
@@ -33,21 +35,27 @@ export type Entry = {
   readonly change: MembershipChange | undefined;
 };
 
-/** What must be on disk before a message that depends on it leaves. */
+/** State that must be persisted before any message that depends on it is sent. */
 export type HardState = {
   readonly term: Term;
   readonly vote: NodeId | undefined;
-  /** May lag behind on disk; a loss of it is harmless as long as entries carry it along. */
+  /**
+   * The persisted value may lag. Losing an update is harmless as long as the commit index is saved
+   * along with entries.
+   */
   readonly commit: Index;
 };
 
-/** What a snapshot stands for; its bytes are the host's business. */
+/** Describes a snapshot. The host manages the snapshot's data. */
 export type SnapshotMeta = {
   readonly index: Index;
   readonly term: Term;
   /** The voters as of `index`. */
   readonly voters: readonly NodeId[];
-  /** The learners as of `index`; left out without any, as in what was stored before there were some. */
+  /**
+   * The learners as of `index`. Omitted if there are none, as in snapshots stored before learners
+   * were supported.
+   */
   readonly learners?: readonly NodeId[];
 };
 
@@ -55,11 +63,14 @@ type Envelope = { readonly from: NodeId; readonly to: NodeId; readonly term: Ter
 
 export type VoteRequest = Envelope & {
   readonly kind: 'voteRequest';
-  /** A pre-vote asks "would you?"; its term is the one the candidate would take (9.6). */
+  /**
+   * A pre-vote asks whether the vote would be granted. Its term is the one that the candidate would
+   * start (9.6).
+   */
   readonly preVote: boolean;
   readonly lastIndex: Index;
   readonly lastTerm: Term;
-  /** Set when the leader itself asked for this election (3.10); voters then ignore their lease. */
+  /** Set if the election is part of a leadership transfer (3.10). Voters then ignore the leader lease. */
   readonly transfer: boolean;
 };
 export type VoteReply = Envelope & {
@@ -76,31 +87,31 @@ export type Append = Envelope & {
 };
 export type AppendReply = Envelope & {
   readonly kind: 'appendReply';
-  /** Accepted: everything up to `index` matches the leader's log and is durable. */
+  /** True if the follower's log matches the leader's up to `index` and is durable. */
   readonly accepted: boolean;
-  /** Accepted: last matching index. Refused: the `prevIndex` that was refused. */
+  /** The last matching index if accepted, or the rejected `prevIndex` otherwise. */
   readonly index: Index;
-  /** Refused: where the leader should look next (5.3, fast back-off by term). */
+  /** On rejection, a hint for where the leader should probe next (5.3, backtracking by term). */
   readonly hintIndex: Index;
   readonly hintTerm: Term;
 };
 export type Heartbeat = Envelope & {
   readonly kind: 'heartbeat';
-  /** Capped by what this follower is known to hold. */
+  /** Capped at the highest index that the follower is known to have. */
   readonly commit: Index;
-  /** The newest ReadIndex round that this heartbeat confirms; 0 = none. */
+  /** The latest ReadIndex round that this heartbeat confirms, or 0 for none. */
   readonly readRound: number;
 };
 export type HeartbeatReply = Envelope & {
   readonly kind: 'heartbeatReply';
   readonly readRound: number;
 };
-/** Leader to follower: the follower needs entries that are gone. The host streams the bytes. */
+/** Sent by the leader to a follower that needs compacted entries. The host streams the snapshot data. */
 export type InstallSnapshot = Envelope & {
   readonly kind: 'snapshot';
   readonly meta: SnapshotMeta;
 };
-/** Leader to the member that shall lead next (3.10). */
+/** Sent by the leader to the target of a leadership transfer (3.10). */
 export type TimeoutNow = Envelope & { readonly kind: 'timeoutNow' };
 
 export type Message =
@@ -113,11 +124,11 @@ export type Message =
   | InstallSnapshot
   | TimeoutNow;
 
-/** What was found on disk. A new member starts with its bootstrap entries here, like a restart. */
+/** State recovered from disk. A new member passes its bootstrap entries here, as if it were restarting. */
 export type Recovered = {
   readonly hardState: HardState;
   /** The snapshot that the state machine was restored from, if any. */
   readonly snapshot: SnapshotMeta | undefined;
-  /** Durable entries, gapless, starting at most at snapshot.index + 1. */
+  /** Durable entries without gaps, starting no later than `snapshot.index + 1`. */
   readonly entries: readonly Entry[];
 };

@@ -1,5 +1,5 @@
-// RaftNode: the interface of the core. Inputs come in as method calls, effects leave as one value
-// (ready.ts). Synchronous from end to end: no call is ever interleaved with another.
+// `RaftNode` is the public interface of the core. Inputs are method calls, and effects are returned
+// as one value (see ready.ts). All methods are synchronous, so calls never interleave.
 import { validateConfig } from './config.js';
 import type { RaftConfig } from './config.js';
 import { Core } from './core.js';
@@ -21,10 +21,10 @@ import type {
 import { isWellFormed } from './message-check.js';
 import type { Proposed, Ready, Refusal, Role, SoftState, Status } from './ready.js';
 
-/** What a Ready handed out, until it is durable. */
+/** Tracks what a Ready asked the host to persist, until it is durable. */
 type Unsaved = {
   readonly number: number;
-  /** The log ended here; lowered when a later Ready replaces entries of this one. */
+  /** The last log index in this Ready. Lowered if a later Ready overwrites some of its entries. */
   index: Index;
   readonly commit: Index;
   readonly term: Term;
@@ -35,12 +35,15 @@ const none: readonly never[] = [];
 export class RaftNode {
   readonly #core: Core;
   #readyNumber = 0;
-  /** Readys with something to save, oldest first. */
+  /** Readys that are still being persisted, oldest first. */
   #unsaved: Unsaved[] = [];
   #soft: SoftState;
   #hard: HardState;
 
-  /** Throws RaftError E_RAFT_CONFIG, or E_RAFT_INVARIANT when what was recovered contradicts itself. */
+  /**
+   * Throws a `RaftError`: E_RAFT_CONFIG for an invalid config, or E_RAFT_INVARIANT if the recovered
+   * state is inconsistent.
+   */
   constructor(config: RaftConfig, recovered: Recovered) {
     validateConfig(config);
     this.#core = new Core(config, recovered);
@@ -53,7 +56,7 @@ export class RaftNode {
     return this.#core.term;
   }
 
-  /** The term of the last entry in the log; 0 when it is empty. */
+  /** The term of the last log entry, or 0 if the log is empty. */
   get lastTerm(): Term {
     return this.#core.log.lastTerm;
   }
@@ -66,7 +69,7 @@ export class RaftNode {
     return this.#core.leader;
   }
 
-  /** It has heard from a leader a moment ago, and hears no other candidate. */
+  /** True if this member has heard from a leader recently, and therefore ignores other candidates. */
   get inLease(): boolean {
     return this.#core.inLease;
   }
@@ -79,25 +82,26 @@ export class RaftNode {
     return this.#core.voters;
   }
 
-  /** Members that get the log and do not vote. */
+  /** Members that receive the log but do not vote. */
   get learners(): ReadonlySet<NodeId> {
     return this.#core.learners;
   }
 
-  /** Messages that were dropped because they made no sense. */
+  /** Number of invalid messages dropped. */
   get dropped(): number {
     return this.#core.dropped;
   }
 
-  /** One tick of logical time. */
+  /** Advances the logical clock by one tick. */
   tick(): void {
     if (this.#core.role === 'leader') leading.tickLeader(this.#core);
     else election.tickElection(this.#core);
   }
 
   /**
-   * A message from a member. A malformed or foreign one is dropped and counted. Throws RaftError
-   * E_RAFT_INVARIANT only when it proves that this member has lost entries it had acknowledged.
+   * Processes a message from a peer. Malformed or misaddressed messages are dropped and counted.
+   * Throws an E_RAFT_INVARIANT `RaftError` only if the message proves that this member has lost
+   * entries that it had acknowledged.
    */
   step(message: Message): void {
     const core = this.#core;
@@ -114,81 +118,92 @@ export class RaftNode {
   }
 
   /**
-   * Appends a command to the log of the leader; refused elsewhere. `requester` is another member whose
-   * client waits for the outcome.
+   * Appends a command to the log. Rejected unless this member is the leader. `requester` is the
+   * peer whose client is waiting for the result.
    */
   propose(data: Uint8Array, askedBy?: NodeId): Proposed | Refusal {
     return leading.propose(this.#core, data, askedBy);
   }
 
-  /** Proposes one change of the members. It takes effect when it is committed. */
+  /** Proposes a single membership change, which takes effect when it is committed. */
   proposeMembership(change: MembershipChange): Proposed | Refusal {
     return leading.proposeMembership(this.#core, change);
   }
 
-  /** The log of this leader holds the removal of `node`, or it is neither voter nor learner. */
+  /** True if this leader's log contains a pending removal of `node`, or `node` is neither a voter nor a learner. */
   isLeaving(node: NodeId): boolean {
     return leading.isLeaving(this.#core, node);
   }
 
   /**
-   * Asks for a linearizable read; `id` comes back in Ready.reads or Ready.failedReads. `requester` is another member that
-   * waits for it. With `askerConfirms` that member must have taken this one for its leader after the read began.
+   * Requests a linearizable read. `id` is returned later in `Ready.reads` or `Ready.failedReads`.
+   * `requester` is the peer that is waiting for the read. With `askerConfirms`, that peer must have
+   * considered this member its leader after the read started.
    */
   requestRead(id: number, askedBy?: NodeId): { readonly ok: true } | Refusal {
     return leading.requestRead(this.#core, id, askedBy);
   }
 
-  /** Hands leadership to `to` once it has caught up; given up after one election time-out. */
+  /** Transfers leadership to `to` once it has caught up. The transfer is abandoned after one election timeout. */
   transferLeadership(to: NodeId): { readonly ok: true } | Refusal {
     return leading.transferLeadership(this.#core, to);
   }
 
-  /** Starts an election at once (a pre-vote round when pre-vote is on). */
+  /** Starts an election immediately, with a pre-vote round if PreVote is enabled. */
   campaign(): void {
     election.campaign(this.#core);
   }
 
-  /** Evidence that the leader's process is gone: reset or ended, then refused. */
+  /**
+   * Reports that the leader's process is gone: its connection was reset or closed, and reconnecting
+   * was refused.
+   */
   leaderLost(leader: NodeId): void {
     election.leaderLost(this.#core, leader);
   }
 
-  /** Answers a Ready.wake. Stale tokens are ignored. */
+  /** Called when the timer requested by `Ready.wake` fires. Stale tokens are ignored. */
   wake(token: number): void {
     if (this.#core.role === 'leader') leading.onWake(this.#core, token);
     else election.onWake(this.#core, token);
   }
 
-  /** The transport is connected to `node`, which may have missed what was said before. */
+  /** Reports that the transport has connected to `node`, which may have missed earlier messages. */
   reportReachable(node: NodeId): void {
-    // The leader's greeting needs its answer, whatever it tells.
+    // The leader's first heartbeat on a new connection needs a reply, even if it only advances the
+    // commit index.
     this.#core.hasReplied = false;
     if (this.#core.role === 'leader') leading.greet(this.#core, node);
     else election.onReachable(this.#core, node);
   }
 
-  /** The transport lost the connection to `node`: probe before sending more. */
+  /** Reports that the connection to `node` was lost. The leader probes it before sending more entries. */
   reportUnreachable(node: NodeId): void {
     this.#core.progress.get(node)?.unreachable();
   }
 
-  /** How sending a snapshot to `node` ended. */
+  /** Reports whether a snapshot was delivered to `node`. */
   reportSnapshot(node: NodeId, arrived: boolean): void {
     this.#core.progress.get(node)?.snapshotEnded(arrived);
   }
 
-  /** Where the newest entries up to `index` begin that are within both limits; for `compact`. */
+  /**
+   * Returns the first index of the longest run of entries that ends at `index` and fits both
+   * limits. Use it as `keepFrom` in `compact`.
+   */
   tailStart(index: Index, entriesMax: number, bytesMax: number): Index {
     return this.#core.log.tailStart(index, entriesMax, bytesMax);
   }
 
-  /** The host holds a durable snapshot of `meta`; entries before `keepFrom` may be dropped. */
+  /** Reports that the snapshot `meta` is durable, so entries before `keepFrom` can be discarded. */
   compact(meta: SnapshotMeta, keepFrom: Index): void {
     this.#core.log.compact(meta, keepFrom);
   }
 
-  /** New entries and a new commit index need no look: a message or a broadcast comes with them. */
+  /**
+   * New entries and a new commit index need no check of their own, because they always come with a
+   * message or a broadcast.
+   */
   hasReady(): boolean {
     const core = this.#core;
     return (
@@ -199,7 +214,7 @@ export class RaftNode {
     );
   }
 
-  /** What is to be done now; see the host's contract in ready.ts. */
+  /** Returns the effects that the host must perform now. See the contract in ready.ts. */
   ready(): Ready {
     const core = this.#core;
     if (core.broadcastDue) leading.broadcast(core);
@@ -209,7 +224,8 @@ export class RaftNode {
     this.#forgetReplaced(entries[0]?.index);
     const snapshot = core.snapshotToInstall;
     const promised = core.term !== this.#hard.term || core.vote !== this.#hard.vote;
-    // A restart must not fall back to older voters: others may have been switched off since.
+    // Sync a committed membership change, so that a restart cannot revert to old voters that may
+    // have been shut down since.
     const changed = (core.unsavedChanges.at(-1) ?? 0) > this.#hard.commit;
     const mustSync = entries.length > 0 || promised || snapshot !== undefined || changed;
     const saves = mustSync || core.commit !== this.#hard.commit;
@@ -239,7 +255,7 @@ export class RaftNode {
     return ready;
   }
 
-  /** Everything up to Ready `number` is durable. */
+  /** Reports that all Readys up to and including `number` are durable. */
   saved(number: number): void {
     const core = this.#core;
     let marked: Unsaved | undefined;
@@ -248,7 +264,7 @@ export class RaftNode {
       const { index, commit, term } = marked;
       core.log.markStable(index);
       core.unsavedChanges = core.unsavedChanges.filter((change) => change > commit);
-      // Whatever is saved of the term in which a single voter stands has its own vote, too.
+      // Any state that a single voter saves in the term of its candidacy includes its own vote.
       const hasVoted = core.soloElection === term && term === core.term;
       if (hasVoted && core.role === 'candidate') core.becomeLeader();
     }
@@ -259,12 +275,12 @@ export class RaftNode {
     return statusOf(this.#core);
   }
 
-  /** False when the message is dealt with. */
+  /** Returns false if the message needs no further handling. */
   #onHigherTerm(message: Message): boolean {
     const core = this.#core;
     if (message.kind === 'voteRequest') {
       if (core.inLease && !message.transfer) {
-        // Hearing from a leader: a candidate that does not is no reason to change (4.2.3).
+        // This member is still hearing from a leader, so it disregards a candidate that is not (4.2.3).
         if (message.preVote) election.replyToVote(core, message, false);
         return false;
       }
@@ -287,8 +303,8 @@ export class RaftNode {
     }
     if (message.kind === 'voteReply' || message.kind === 'appendReply') return;
     if (message.kind === 'heartbeatReply' || message.kind === 'timeoutNow') return;
-    // A leader of an older term must learn of this one, or a member that went ahead alone while
-    // it was cut off could never come back.
+    // Tell the stale leader about the current term. Otherwise a member whose term advanced during a
+    // partition could never rejoin.
     core.sendAfterSave({
       kind: 'appendReply',
       from: core.id,
@@ -338,8 +354,9 @@ export class RaftNode {
   }
 
   /**
-   * Saves that are still out say nothing about entries from `firstReplaced` on any more, not even when an
-   * equal entry comes back later: on the disk it is replaced in between.
+   * Pending saves must no longer mark entries from `firstReplaced` onward as stable. This holds
+   * even if an identical entry is appended again later, because it is overwritten on disk in
+   * between.
    */
   #forgetReplaced(first: Index | undefined): void {
     if (first === undefined) return;
@@ -347,15 +364,15 @@ export class RaftNode {
   }
 
   /**
-   * What may be applied: committed and durable. A membership change waits until the knowledge that
-   * it is committed is durable, too.
+   * Entries can be applied once they are committed and durable. A membership change also waits
+   * until its commit is durable.
    */
   #applicableEnd(): Index {
     const { commit, log, unsavedChanges } = this.#core;
     return Math.min(commit, log.stableIndex, (unsavedChanges[0] ?? Infinity) - 1);
   }
 
-  /** Entries that may be applied, within the limit. */
+  /** Returns the next entries to apply, up to `maxCommittedBytes`. */
   #takeCommitted(): readonly Entry[] {
     const core = this.#core;
     const end = this.#applicableEnd();

@@ -1,6 +1,7 @@
-// The leader's idea of one other member. Transitions are methods, so that the rules stand in one
-// place: "probe" sends one message at a time until the member's position is known, "replicate"
-// pipelines within a window, "snapshot" waits until a snapshot has arrived.
+// The leader's view of one follower's replication progress. All state transitions are methods of
+// `Progress`. In "probe", the leader sends one message at a time until it knows the follower's
+// position. In "replicate", it pipelines messages within a window. In "snapshot", it waits for a
+// snapshot to be delivered.
 import type { Index } from './messages.js';
 import type { ProgressStatus } from './ready.js';
 
@@ -9,19 +10,19 @@ type Sent = { readonly lastIndex: Index; readonly bytes: number };
 export type Window = { readonly messages: number; readonly bytes: number };
 
 export class Progress {
-  /** Everything up to here is known to be on the member's disk. */
+  /** The highest index known to be durable on the follower. */
   match: Index = 0;
-  /** The next entry to send; always above match. */
+  /** The next index to send. Always greater than `match`. */
   next: Index;
   state: ProgressStatus['state'] = 'probe';
-  /** Heard from since the last check-quorum. */
+  /** True if the follower has replied since the last CheckQuorum round. */
   recentlyActive = false;
-  /** The commit index that it was last told of. */
+  /** The last commit index sent to the follower. */
   commitSent: Index = 0;
-  /** Somebody there waits until entries up to here are committed. */
+  /** A client of the follower is waiting for the entries up to this index to be committed. */
   awaits: Index = 0;
   #probeSent = false;
-  /** The newest snapshot that was sent. */
+  /** Index of the last snapshot sent. */
   #pendingSnapshot: Index = 0;
   #inflight: Sent[] = [];
   #inflightBytes = 0;
@@ -32,7 +33,7 @@ export class Progress {
     this.#window = window;
   }
 
-  /** True when nothing may be sent until the member answers. */
+  /** True if no entries may be sent until the follower replies. */
   get paused(): boolean {
     switch (this.state) {
       case 'probe':
@@ -49,7 +50,7 @@ export class Progress {
     }
   }
 
-  /** Entries up to `lastIndex` left. */
+  /** Records that entries up to `lastIndex` were sent. */
   sent(lastIndex: Index, bytes: number): void {
     if (this.state === 'probe') {
       this.#probeSent = true;
@@ -60,12 +61,12 @@ export class Progress {
     this.#inflightBytes += bytes;
   }
 
-  /** A message without entries left: a probe waits for the answer. */
+  /** Records that an empty append was sent. In the probe state, sending pauses until the reply arrives. */
   probed(): void {
     this.#probeSent = true;
   }
 
-  /** Accepted up to `index`; true when that is news. */
+  /** Records an acknowledgment up to `index`. Returns true if `match` advanced. */
   accepted(index: Index): boolean {
     const news = index > this.match;
     if (news) this.match = index;
@@ -76,9 +77,7 @@ export class Progress {
     return news;
   }
 
-  /**
-   * Refused at `index` with the advice to look at `nextProbe`. False when the refusal is stale.
-   */
+  /** Records a rejection at `index`, with `nextProbe` as the hint. Returns false if the rejection is stale. */
   refused(index: Index, nextProbe: Index): boolean {
     if (this.state === 'snapshot') return false;
     const isStale = this.state === 'replicate' ? index <= this.match : index !== this.next - 1;
@@ -88,7 +87,7 @@ export class Progress {
     return true;
   }
 
-  /** It answered a heartbeat: a paused probe or a full window gets another chance. */
+  /** A heartbeat reply resumes a paused probe, or frees one slot in a full window. */
   heardFrom(): void {
     this.recentlyActive = true;
     this.#probeSent = false;
@@ -100,17 +99,20 @@ export class Progress {
     this.#pendingSnapshot = index;
   }
 
-  /** How sending the snapshot ended. It counts only when the member itself confirms. */
+  /**
+   * Records the result of a snapshot transfer. `match` advances only when the follower itself
+   * acknowledges the snapshot.
+   */
   snapshotEnded(arrived: boolean): void {
     if (this.state !== 'snapshot') return;
     this.#become('probe');
     if (arrived) this.next = this.#pendingSnapshot + 1;
-    // The member's own answer, or the next heartbeat's, decides what follows: a snapshot that fails
-    // at once must not be sent again at once.
+    // Pause until the follower replies to the snapshot or to the next heartbeat, so that a failing
+    // snapshot is not retried in a tight loop.
     this.#probeSent = true;
   }
 
-  /** The connection is gone: what was on its way may be lost. */
+  /** Falls back to probing, because messages in flight may have been lost with the connection. */
   unreachable(): void {
     if (this.state === 'replicate') this.#become('probe');
   }
@@ -120,7 +122,7 @@ export class Progress {
     return { match, next, state, inflight: this.#inflight.length, recentlyActive };
   }
 
-  /** The oldest message on its way is answered, or given up. */
+  /** Frees the oldest in-flight message, which was either acknowledged or given up on. */
   #forgetOldest(): void {
     this.#inflightBytes -= this.#inflight.shift()?.bytes ?? 0;
   }

@@ -1,11 +1,11 @@
 // Quorum arithmetic: pure functions over small arrays.
 
-/** The least number of members that is more than half of `size`. */
+/** The quorum size: the smallest number greater than half of `size`. */
 export function majorityOf(size: number): number {
   return Math.floor(size / 2) + 1;
 }
 
-/** The highest index that a majority of `matches` has reached; 0 for no members. */
+/** Returns the highest index that a majority of `matches` has reached, or 0 if there are no members. */
 export function majorityIndex(matches: readonly number[]): number {
   if (matches.length === 0) return 0;
   const sorted = [...matches].sort((a, b) => b - a);
@@ -14,7 +14,7 @@ export function majorityIndex(matches: readonly number[]): number {
 
 export type Tally = 'won' | 'lost' | 'open';
 
-/** How a vote stands: votes of members that are no voters do not count. */
+/** Returns the current result of an election. Votes from non-voters are ignored. */
 export function tallyVotes<Id>(voters: Iterable<Id>, votes: ReadonlyMap<Id, boolean>): Tally {
   let size = 0;
   let granted = 0;

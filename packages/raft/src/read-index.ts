@@ -1,7 +1,7 @@
-// Linearizable reads (dissertation 6.4). A read is "early" (the leader has not committed an entry of
-// its term), "waiting" (for the next round), or part of a round that is out. A round is a number
-// that heartbeats carry and replies give back; numbers only grow and are never used twice, so a
-// delayed reply can confirm no round that began after the heartbeat it answers.
+// Linearizable reads (dissertation 6.4). A read is postponed until the leader has committed an
+// entry in its term, then waits for the next round, then belongs to an outstanding round.
+// Heartbeats carry a round number, and replies echo it. Round numbers are never reused, so a
+// delayed reply cannot confirm a round that started after its heartbeat was sent.
 import type { Index, NodeId } from './messages.js';
 import type { FailedRead, ReadState } from './ready.js';
 
@@ -19,12 +19,12 @@ export class ReadIndex {
   #lastRound = 0;
   #confirmedRound = 0;
 
-  /** The newest round that is out; 0 when none is. */
+  /** The latest outstanding round, or 0 if there is none. */
   get openRound(): number {
     return this.#rounds.at(-1)?.number ?? 0;
   }
 
-  /** The newest round that was confirmed. */
+  /** The latest confirmed round. */
   get confirmedRound(): number {
     return this.#confirmedRound;
   }
@@ -41,14 +41,14 @@ export class ReadIndex {
     this.#waiting.push(id);
   }
 
-  /** An entry of the leader's term is committed: early reads may join a round. */
+  /** Called once an entry of the leader's term is committed. Postponed reads can then join a round. */
   termCommitted(): void {
     if (this.#early.length === 0) return;
     this.#waiting.push(...this.#early);
     this.#early = [];
   }
 
-  /** Opens a round for everything that waits; gives its number. */
+  /** Starts a round for all waiting reads and returns its number. */
   openNext(commit: Index, self: NodeId): number {
     this.#lastRound += 1;
     const number = this.#lastRound;
@@ -59,8 +59,8 @@ export class ReadIndex {
   }
 
   /**
-   * `from` answered a heartbeat that carried `round`. Gives the reads that are confirmed by it:
-   * all rounds up to the newest one that `isQuorum` accepts.
+   * Records that `from` replied to a heartbeat of `round`. Returns the newly confirmed reads, which
+   * are those of all rounds up to the latest one that satisfies `isQuorum`.
    */
   acknowledge(
     from: NodeId,
@@ -80,7 +80,7 @@ export class ReadIndex {
     return done.flatMap(readsOf);
   }
 
-  /** All that is out or waits, for a leader that has nobody to ask. */
+  /** Confirms all outstanding and waiting reads. Used when the leader is the only voter. */
   confirmAll(commit: Index): readonly ReadState[] {
     const reads = [...this.#rounds, { ids: this.#waiting, index: commit }].flatMap(readsOf);
     this.#rounds = [];
@@ -88,7 +88,7 @@ export class ReadIndex {
     return reads;
   }
 
-  /** The leadership ended: nothing that is open can be confirmed any more. */
+  /** Fails all pending reads, because this member is no longer the leader. */
   failAll(): readonly FailedRead[] {
     const ids = [...this.#early, ...this.#rounds.flatMap(({ ids }) => ids), ...this.#waiting];
     this.#early = [];

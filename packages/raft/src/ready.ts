@@ -1,37 +1,37 @@
-// What the core wants done: one value per turn, effects as data.
+// `Ready` describes the effects that the core asks its host to perform.
 //
-// The host's contract, for every Ready and in this order:
-//   1. send `messages` at once (they depend on nothing that this Ready saves);
-//   2. hand `snapshot`, `entries` and `hardState` to the disk. Saves may be batched, never
-//      reordered. All parts of one Ready become durable together, `hardState.commit` included
-//      whenever there are entries;
-//   3. apply `committed` to the state machine, in order (they are durable here already);
-//   4. answer `reads`: each may be served once the state machine has applied its index;
-//   5. when everything up to and including this Ready is durable, call `saved(ready.number)`, then
-//      send `messagesAfterSave`.
-// Several Readys may be between steps 2 and 5. `saved` is called in order; one call may cover
-// several Readys.
+// For every Ready, the host must do the following, in order:
+//   1. Send `messages` immediately. They do not depend on anything that this Ready saves.
+//   2. Persist `snapshot`, `entries` and `hardState`. Saves may be batched but never reordered.
+//      All parts of a Ready must become durable atomically, including `hardState.commit`
+//      whenever there are entries.
+//   3. Apply `committed` to the state machine, in order. These entries are already durable.
+//   4. Serve each of `reads` once the state machine has applied its index.
+//   5. Once this Ready and all earlier ones are durable, call `saved(ready.number)`, then send
+//      `messagesAfterSave`.
+// Several Readys may be between steps 2 and 5 at once. Calls to `saved` must be in order, and one
+// call may cover several Readys.
 
 import type { Entry, HardState, Index, Message, NodeId, SnapshotMeta, Term } from './messages.js';
 
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader';
 
-/** A read request that a majority has confirmed: it may be answered from `index` on. */
+/** A read that a quorum has confirmed. It can be served once `index` is applied. */
 export type ReadState = { readonly id: number; readonly index: Index };
 
-/** A read request that cannot be confirmed any more (leader lost); the host must ask again. */
+/** A read that cannot be confirmed because leadership was lost. The host must retry it. */
 export type FailedRead = { readonly id: number };
 
-/** The core asks to be woken: call `wake(token)` after `afterMs`. A newer request replaces it. */
+/** Asks the host to call `wake(token)` after `afterMs`. A newer request replaces an older one. */
 export type WakeRequest = { readonly afterMs: number; readonly token: number };
 
 export type Ready = {
-  /** Counts up by one; goes back into `saved`. */
+  /** Sequence number of this Ready, to be passed to `saved`. */
   readonly number: number;
   readonly hardState: HardState | undefined;
-  /** To append; the first may overwrite an existing index (then everything after it is void). */
+  /** Entries to append. If the first overwrites an existing index, all later existing entries are discarded. */
   readonly entries: readonly Entry[];
-  /** To install: replaces the whole log and state. The host has the bytes already. */
+  /** A snapshot to install in place of the whole log and state. The host has already received its data. */
   readonly snapshot: SnapshotMeta | undefined;
   readonly messages: readonly Message[];
   readonly messagesAfterSave: readonly Message[];
@@ -41,19 +41,22 @@ export type Ready = {
   /** Set when role, term, vote or known leader changed. */
   readonly soft: SoftState | undefined;
   readonly wake: WakeRequest | undefined;
-  /** True when entries, a snapshot, term or vote are to be saved (a commit index alone needs no sync). */
+  /**
+   * True if entries, a snapshot, the term, the vote or the commit of a membership change must be
+   * saved. Any other change of the commit index needs no sync.
+   */
   readonly mustSync: boolean;
 };
 
 export type SoftState = {
   readonly role: Role;
   readonly term: Term;
-  /** Whom this member has voted for in this term: itself, when it stands for election. */
+  /** The member that this one voted for in the current term. A candidate votes for itself. */
   readonly vote: NodeId | undefined;
   readonly leader: NodeId | undefined;
 };
 
-/** Why a proposal, a read or a transfer was not taken. Nothing was changed. */
+/** The rejection of a proposal, read or leadership transfer. The node's state is unchanged. */
 export type Refusal = {
   readonly ok: false;
   readonly reason:
@@ -65,13 +68,13 @@ export type Refusal = {
     | 'not-a-voter'
     | 'already-a-voter'
     | 'last-voter';
-  /** Who leads, when known. */
+  /** The current leader, if known. */
   readonly leader: NodeId | undefined;
 };
 
 export type Proposed = { readonly ok: true; readonly index: Index; readonly term: Term };
 
-/** The leader's idea of one other member. */
+/** The leader's view of one follower's replication progress. */
 export type ProgressStatus = {
   readonly match: Index;
   readonly next: Index;
@@ -80,7 +83,7 @@ export type ProgressStatus = {
   readonly recentlyActive: boolean;
 };
 
-/** A frozen picture of the node, for people and for tests. */
+/** A point-in-time copy of the node's state, for diagnostics and tests. */
 export type Status = {
   readonly id: NodeId;
   readonly role: Role;
@@ -88,11 +91,11 @@ export type Status = {
   readonly vote: NodeId | undefined;
   readonly leader: NodeId | undefined;
   readonly commit: Index;
-  /** The highest index handed out in `committed`. */
+  /** The highest index returned in `Ready.committed`. */
   readonly applied: Index;
   readonly firstIndex: Index;
   readonly lastIndex: Index;
-  /** The highest index known to be durable here. */
+  /** The highest index known to be durable on this member. */
   readonly stableIndex: Index;
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];

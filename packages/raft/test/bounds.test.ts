@@ -1,4 +1,4 @@
-// Quick failover, bounded windows and proposals, a single voter and its disk, and what is refused.
+// Tests for fast elections, flow control limits, delayed disk writes and input validation.
 import { describe, expect, it } from 'vitest';
 import { RaftNode, defaultConfig, validateConfig } from '../src/index.js';
 import type { Message, RaftConfig, RaftError } from '../src/index.js';
@@ -264,8 +264,8 @@ describe('a disk that is late', () => {
     expect([early, bench.core.role, bench.core.term]).toEqual(['candidate', 'leader', 6]);
   });
 
-  // 1. Entry 1 of term 1 is being written. 2. Term 2 replaces it. 3. Term 3 brings it back.
-  // 4. The first write ends: the disk is about to hold the entry of term 2.
+  // Entry 1 of term 1 is still being written when term 2 overwrites it and term 3 restores it. When
+  // the first write completes, the disk is about to hold the entry of term 2.
   it('a save says nothing about an entry that was replaced and came back', () => {
     const bench = new Bench({ term: 1 });
     const first = bench.stepUnsaved(append('b', 1, [0, 0], [1]));

@@ -1,4 +1,4 @@
-// How followers hear what is committed: with the next entries, or after a while on its own.
+// Tests how followers learn the commit index: from the next append, or from a heartbeat after a delay.
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../src/index.js';
 import { accept, heartbeatReply, ofKind, settledLeader } from './support/bench.js';
@@ -6,7 +6,7 @@ import type { Bench } from './support/bench.js';
 
 const delayMs = 7;
 
-/** A leader whose followers know that its first entry is committed: the one behind `log`. */
+/** Creates a leader whose followers know that its first entry, the one after `log`, is committed. */
 function leader(log: readonly number[] = []): Bench {
   const bench = settledLeader({ log, config: { commitDelayMs: delayMs } });
   bench.core.wake(wakes(bench).at(-1)!);
@@ -15,12 +15,12 @@ function leader(log: readonly number[] = []): Bench {
   return bench;
 }
 
-/** The tokens of all wakes that were asked for. */
+/** Returns the tokens of all requested wake-ups. */
 function wakes(bench: Bench): readonly number[] {
   return bench.readys.flatMap(({ wake }) => wake?.token ?? []);
 }
 
-/** Whom heartbeats tell which commit index. */
+/** Formats each heartbeat as its recipient and commit index. */
 function told(sent: readonly Message[]): readonly string[] {
   return ofKind(sent, 'heartbeat').map(({ to, commit }) => `${to} ${commit}`);
 }
@@ -160,7 +160,7 @@ describe('a commit index that may wait', () => {
 });
 
 describe('while a commit index waits', () => {
-  /** It is 5, in term 2; c has acknowledged none of it. */
+  /** The commit index is 5, in term 2. Member c has not acknowledged entry 5. */
   function waiting(): Bench {
     const bench = leader([1, 1, 1]);
     bench.propose();

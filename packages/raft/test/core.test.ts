@@ -1,4 +1,4 @@
-// What a change of role begins anew, and what a leader takes over from the one before.
+// Tests which state a role change resets, and what a new leader inherits from its predecessor.
 import { expect, it } from 'vitest';
 import type { Append, Message } from '../src/index.js';
 import {
@@ -12,7 +12,7 @@ import {
   settledLeader,
 } from './support/bench.js';
 
-/** The append, with a change of the members in place of its first command. */
+/** Returns the append with its first entry replaced by a membership change. */
 function changing({ entries: [first, ...others], ...message }: Append): Message {
   const changed = { ...first!, kind: 'membership' as const, change: change('update', 'c') };
   return { ...message, entries: [changed, ...others] };
@@ -47,7 +47,7 @@ it('a leader that nobody answers has its whole time, however long its election t
   bench.tick(9);
   bench.step(grant('b', 2));
 
-  // At the first look all count as heard.
+  // All followers count as active at the first quorum check.
   bench.tick(19);
   const before = bench.core.role;
   bench.tick(1);
@@ -57,7 +57,7 @@ it('a leader that nobody answers has its whole time, however long its election t
 
 it('a second leadership plans anew when to tell what is committed', () => {
   const bench = settledLeader({ log: [1, 1, 1], config: { commitDelayMs: 2 } });
-  // The wake that was asked for does not come before another member leads.
+  // Another member becomes leader before the requested wake-up fires.
   bench.step(changing(append('b', 3, [4, 2], [3])));
   bench.lead('b', 'c');
   bench.readys.length = 0;

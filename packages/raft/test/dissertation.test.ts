@@ -1,5 +1,5 @@
-// Ongaro's dissertation (2014), where it goes beyond the paper: transfer of leadership, membership,
-// reads, pre-vote, check-quorum; and what this core adds: quick failover and bounds.
+// Tests for the features that Ongaro's dissertation (2014) adds to the paper: leadership transfer,
+// membership changes, reads, PreVote and CheckQuorum.
 import { describe, expect, it } from 'vitest';
 import {
   Bench,
@@ -298,7 +298,7 @@ describe('4.2 removed and joining members', () => {
 });
 
 describe('6.4 reads', () => {
-  /** Asks for read `id`; gives the round that the heartbeats carry. */
+  /** Requests read `id` and returns the round number in the resulting heartbeats. */
   function ask(bench: Bench, id: number): number {
     bench.core.requestRead(id);
     return ofKind(bench.settle(), 'heartbeat')[0]?.readRound ?? 0;

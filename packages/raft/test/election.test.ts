@@ -1,8 +1,7 @@
-// When a member asks for votes, and when it must not wait for ever or hold up others.
+// Tests when a member campaigns, and that it neither waits forever nor blocks other candidates.
 import { describe, expect, it } from 'vitest';
 import { Bench, append, askVote, heartbeat, ofKind, settledLeader } from './support/bench.js';
 
-/** The token of the last wake that was asked for. */
 function lastWake(bench: Bench): number {
   return bench.readys.findLast(({ wake }) => wake !== undefined)!.wake!.token;
 }
@@ -12,7 +11,7 @@ function wake(bench: Bench): void {
   bench.settle();
 }
 
-/** Follows b, of which it hears that it is gone. */
+/** Creates a follower of b that has been told that b's process is gone. */
 function left(quickAttempts: number, preVote = true): Bench {
   const voters = ['a', 'b', 'c', 'd', 'e'];
   const bench = new Bench({ term: 1, voters, config: { preVote, quickAttempts } });
@@ -100,7 +99,7 @@ it('a member that led alone asks for votes when it has lost those who came', () 
 
 it('a member that has voted leaves the candidate a whole election time-out', () => {
   const bench = new Bench({ log: [1, 1], term: 1, config: { random: { next: () => 0 } } });
-  // An older log gets no vote, and only raises the term.
+  // A candidate with an outdated log gets no vote and only raises the term.
   bench.step(askVote('c', 2, [1, 1]));
   bench.tick(9);
 

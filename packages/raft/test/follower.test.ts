@@ -1,9 +1,10 @@
-// The answers of a follower to its leader: old and repeated messages too have answers that a leader can count on.
+// Tests a follower's replies to its leader. Replies to stale and duplicate messages must be
+// accurate too.
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../src/index.js';
 import { Bench, append, heartbeat } from './support/bench.js';
 
-/** Entries 1 to 5 are gone; 6 and 7 are held, and 6 is committed. */
+/** Creates a follower with entries 1 to 5 compacted, entries 6 and 7 in its log, and commit index 6. */
 function compacted(): Bench {
   const voters = ['a', 'b', 'c'];
   return new Bench({
@@ -16,7 +17,7 @@ function compacted(): Bench {
 
 describe('an append that speaks of what is committed already', () => {
   it('is answered with what the follower shares with the leader, not with all that it has', () => {
-    // Entries 3 and 4 came from an older leader. This one need not have them.
+    // Entries 3 and 4 came from an earlier leader. The current leader may not have them.
     const bench = new Bench({ log: [1, 1, 2, 2], term: 3, commit: 2 });
 
     const sent = bench.step(append('b', 3, [0, 0], [1]));
@@ -59,7 +60,7 @@ describe('a snapshot from the leader', () => {
 });
 
 describe('a heartbeat that only tells a commit index', () => {
-  /** It has just acknowledged entries 1 and 2. */
+  /** Creates a follower that has just acknowledged entries 1 and 2. */
   function follower(commitDelayMs = 1): Bench {
     const bench = new Bench({ term: 1, config: { commitDelayMs } });
     bench.step(append('b', 1, [0, 0], [1, 1]));

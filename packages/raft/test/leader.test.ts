@@ -1,5 +1,5 @@
-// The votes and answers that a leader counts, and those that it must not count: majorities of even clusters, answers that cannot be true,
-// and what is left of an earlier leadership.
+// Tests which votes and replies a leader counts: quorums in even-sized clusters, impossible
+// acknowledgments, and state left over from an earlier term as leader.
 import { describe, expect, it } from 'vitest';
 import {
   Bench,
@@ -162,7 +162,7 @@ describe('an acknowledgement', () => {
 
 describe('limits', () => {
   it('let a proposal pass that just fits', () => {
-    // An entry counts 16 bytes more than its data.
+    // Each entry counts as its data plus 16 bytes.
     const fits = settledLeader({ config: { maxUncommittedBytes: 16 + 10 + 10 } });
     const tooLarge = settledLeader({ config: { maxUncommittedBytes: 16 + 10 + 9 } });
 
@@ -181,7 +181,7 @@ describe('a second leadership', () => {
     for (let i = 0; i < 3; i += 1) bench.propose();
     bench.proposeMembership('add', 'd');
     bench.core.transferLeadership('c');
-    // Another leader replaces what was on its way.
+    // Another leader overwrites the uncommitted entries.
     bench.step(append('b', 2, [1, 1], [2], 2));
     bench.tick(20);
     bench.lead('c');
@@ -268,7 +268,7 @@ describe('a leader', () => {
     [2 * 17, [2]],
     [2 * 17 - 1, [1, 1]],
   ])('sends entries of %i bytes at most in one message', (maxAppendBytes, counts) => {
-    // An entry counts 16 bytes more than its data.
+    // Each entry counts as its data plus 16 bytes.
     const bench = settledLeader({ config: { maxAppendBytes } });
     bench.core.propose(new Uint8Array(1));
     bench.core.propose(new Uint8Array(1));
@@ -298,7 +298,7 @@ describe('a leader', () => {
       commit: 2,
       config: { maxUncommittedBytes: most },
     });
-    // Nothing is applied yet.
+    // No entries have been applied yet.
     bench.core.campaign();
     bench.core.step(grant('b', 2));
 

@@ -1,4 +1,4 @@
-// Members that get the log and do not vote (dissertation 4.2.1; etcd's learners).
+// Tests for learners, which receive the log but do not vote (dissertation 4.2.1, etcd's learners).
 import { describe, expect, it } from 'vitest';
 import {
   Bench,
@@ -12,7 +12,7 @@ import {
 } from './support/bench.js';
 import type { BenchOptions } from './support/bench.js';
 
-/** The leader of a and the other voters, with learner "l", all entries committed; `index` is the last. */
+/** Creates leader "a" with the given voters and learner "l". All of its entries are committed. */
 function leaderWithLearner(voters = ['a', 'b', 'c'], config: BenchOptions['config'] = {}): Bench {
   const snapshot = { index: 1, term: 1, voters, learners: ['l'] };
   return settledLeader({ snapshot, config });

@@ -1,11 +1,12 @@
-// The log against a naive model: a plain array that keeps everything. fast-check prints the seed.
+// Compares `Log` with a naive model, an array that keeps every entry. fast-check prints the seed on
+// failure.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Log } from '../src/log.js';
 import type { Entry } from '../src/index.js';
 import { entry } from './support/bench.js';
 
-/** All entries ever, by index from 1; what is compacted is only marked. */
+/** Keeps every entry from index 1. Compaction only moves `first`. */
 class Model {
   entries: Entry[] = [];
   first = 1;
@@ -114,7 +115,7 @@ function compare(log: Log, model: Model): void {
   }
   const held = model.entries.slice(model.first - 1);
   expect(log.slice(model.first, Infinity)).toEqual(held);
-  // Entries without data count 16 bytes each.
+  // Entries without data count as 16 bytes each.
   if (held.length > 0) expect(log.slice(model.first, 40).length).toBeLessThan(3);
 }
 

@@ -1,4 +1,5 @@
-// What small logs answer: also at both ends, after a cut and after a compaction. log.property.test.ts goes on from here.
+// Example-based tests for `Log`, including its boundaries, truncation and compaction. See also
+// log.property.test.ts.
 import { describe, expect, it } from 'vitest';
 import { Log, entryBytes } from '../src/log.js';
 import { change, entry } from './support/bench.js';
@@ -7,7 +8,7 @@ const entries = (from: number, to: number) =>
   Array.from({ length: to - from + 1 }, (_, i) => entry(from + i, 1, new Uint8Array(10)));
 const snapshot = (index: number, term = 2) => ({ index, term, voters: ['a'] });
 
-/** Entries whose terms are ten times their index, so that no two are alike. */
+/** Creates entries whose term is ten times their index, so that each is distinguishable. */
 const distinct = (from: number, to: number) =>
   entries(from, to).map((one) => ({ ...one, term: 10 * one.index }));
 const indexes = (list: readonly { readonly index: number }[]) => list.map(({ index }) => index);
@@ -44,14 +45,14 @@ describe('the terms that are known', () => {
     ['an empty log', () => new Log(undefined, []), [0, none, none, none, none, none, none, none]],
     ['a whole log', () => cut(8), [0, 10, 20, 30, 40, 50, 60, 70, none]],
     ['a log that was cut', () => cut(4), [0, 10, 20, 30, none, none, none, none, none]],
-    // The entry before the first one is gone, and nothing tells its term.
+    // The term of the entry before the first one is unknown after recovery.
     [
       'one from before its snapshot',
       () => begun(4),
       [none, none, none, none, 40, 50, 60, 70, none],
     ],
     ['one from behind its snapshot', () => begun(6), [none, none, none, none, none, 50, 60, 70]],
-    // Compaction leaves the term of the entry before the first one.
+    // Compaction keeps the term of the entry before the first one.
     ['a compacted log', () => compacted(5, 6), [none, none, none, none, none, 50, 60, 70, none]],
     ['one that keeps a tail', () => compacted(5, 4), [none, none, none, 30, 40, 50, 60, 70, none]],
     ['one that keeps all', () => compacted(5, 1), [0, 10, 20, 30, 40, 50, 60, 70, none]],
@@ -98,7 +99,7 @@ it('a snapshot that replaces everything is the newest one', () => {
 });
 
 describe('what is handed out and durable', () => {
-  /** Entries 1 to 3 are durable, 4 and 5 handed out, 6 and 7 new. */
+  /** Entries 1 to 3 are durable, 4 and 5 are submitted, and 6 and 7 are new. */
   const inUse = (): Log => {
     const log = new Log(snapshot(0, 0), distinct(1, 3));
     for (const one of distinct(4, 5)) log.push(one);
@@ -151,7 +152,7 @@ it('an entry follows the last one', () => {
 });
 
 describe('the entries from one on', () => {
-  // An entry counts 16 bytes more than its data.
+  // Each entry counts as its data plus 16 bytes.
   it.each([
     ['all', 3, Infinity, [3, 4, 5, 6]],
     ['those that just fit', 3, 2 * 26, [3, 4]],
@@ -198,7 +199,7 @@ describe('the place to look for a shared entry', () => {
 });
 
 describe('the tail that is kept', () => {
-  // An entry counts 16 bytes more than its data.
+  // Each entry counts as its data plus 16 bytes.
   it.each([
     ['as many entries as are wanted', 5, 2, Infinity, 4],
     ['entries that are within the bytes', 5, 9, 2 * 26, 4],

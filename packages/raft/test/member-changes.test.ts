@@ -1,4 +1,5 @@
-// Members that come, go and come back: what the log says of them counts, and nothing of an earlier life is left.
+// Tests for adding, removing and re-adding members. Only the log determines membership, and no
+// state survives from an earlier membership.
 import { describe, expect, it } from 'vitest';
 import type { Entry, MembershipChange, Message } from '../src/index.js';
 import {
@@ -20,7 +21,7 @@ function changeEntry(
   return { index, term, kind: 'membership', data: new Uint8Array(0), change: change(kind, node) };
 }
 
-/** Member a follows b, and the log of three voters holds these committed changes. */
+/** Creates follower "a" of leader b in a three-voter cluster, with the given changes committed. */
 function follower(...changes: readonly (readonly [MembershipChange['kind'], string])[]): Bench {
   const bench = new Bench({ term: 1 });
   const entries = changes.map(([kind, node], i) => changeEntry(i + 1, 1, kind, node));
@@ -78,7 +79,7 @@ describe('a committed change', () => {
   });
 
   it('waits when it would be too much on the way', () => {
-    // A change counts 64 bytes more than its context; the command before it has 16 + 10.
+    // A change counts as its context plus 64 bytes. The preceding command counts as 16 + 10 bytes.
     const answers = [26 + 64, 26 + 63].map((maxUncommittedBytes) => {
       const { core } = settledLeader({ config: { maxUncommittedBytes } });
       core.propose(new Uint8Array(10));

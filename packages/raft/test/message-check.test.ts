@@ -1,5 +1,4 @@
-// Which messages make sense: of each kind the least and the greatest that may come, and each of their
-// numbers just outside.
+// Tests message validation for each kind, with every numeric field at its limits and just outside them.
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../src/index.js';
 import { isWellFormed } from '../src/message-check.js';
@@ -33,7 +32,7 @@ const least: readonly Message[] = [
   { kind: 'timeoutNow', from: 'b', to: 'a', term: 1 },
 ];
 
-/** The same message with another number in each of its fields that has one, by the name of the field. */
+/** Returns one copy of the message per numeric field, with that field transformed, paired with the field's name. */
 function withEach(message: Message, change: (value: number) => number): [string, Message][] {
   return Object.entries(message)
     .filter((field): field is [string, number] => typeof field[1] === 'number')

@@ -1,4 +1,5 @@
-// What a host sees of its node: what a Ready holds, what a save sets free, and what is reported in between.
+// Tests `RaftNode` from the host's side: the contents of a Ready, the effects of `saved`, and the
+// transport's reports.
 import { describe, expect, it } from 'vitest';
 import { RaftNode, defaultConfig } from '../src/index.js';
 import type { RaftError, SnapshotMeta } from '../src/index.js';
@@ -46,7 +47,7 @@ describe('a Ready', () => {
     expect(bench.stepUnsaved(heartbeat('b', 1, 1)).hardState).toBeUndefined();
   });
 
-  // Each entry of these counts for 16 bytes.
+  // Each of these entries counts as 16 bytes.
   it.each([
     [1, 1],
     [31, 1],
@@ -223,7 +224,7 @@ it('the status tells all indices apart', () => {
   });
 });
 
-// Each entry of these counts for 16 bytes, too.
+// Each of these entries counts as 16 bytes.
 it.each([
   [9, 31, 4],
   [9, 32, 3],

@@ -1,5 +1,5 @@
-// The Raft paper (Ongaro and Ousterhout, 2014), section by section, against one core on a bench.
-// Sections of the dissertation are in dissertation.test.ts.
+// Tests a single node against the Raft paper (Ongaro and Ousterhout, 2014), section by section. The
+// dissertation is covered in dissertation.test.ts.
 import { describe, expect, it } from 'vitest';
 import { seededPrng } from '@corral/kit';
 import {
@@ -281,7 +281,8 @@ describe('5.3 log replication', () => {
     expect(ready.messagesAfterSave).toMatchObject([{ kind: 'appendReply', index: 1 }]);
   });
 
-  // Figure 7: what the follower has, what is sent after which entry, what it has then.
+  // Figure 7. Columns: the follower's log, the previous index and term, the terms sent, and the
+  // resulting log.
   it.each([
     [[1, 1], [2, 1], [3], [1, 1, 3]],
     [[1, 1, 2, 2], [2, 1], [3], [1, 1, 3]],
@@ -367,7 +368,8 @@ describe('5.3 log replication', () => {
 });
 
 describe('5.4 safety', () => {
-  // 5.4.1: own log, last entry of the candidate's, granted.
+  // 5.4.1. Columns: the voter's log, the candidate's last index and term, and whether the vote is
+  // granted.
   it.each([
     [[1], [1, 1], true],
     [[1], [2, 1], true],

@@ -1,5 +1,4 @@
-// The leader's idea of a follower: whatever happens to it, some things stay true. fast-check prints
-// the seed of a failing run.
+// Invariants of `Progress` that hold for any sequence of events. fast-check prints the seed on failure.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Progress } from '../src/progress.js';
@@ -21,7 +20,6 @@ const steps = fc.array(
   { maxLength: 80 },
 ) as fc.Arbitrary<readonly Step[]>;
 
-/** Messages on the way, as a leader keeps them: what left and was not answered. */
 function apply(progress: Progress, step: Step): void {
   switch (step.kind) {
     case 'send':

@@ -1,16 +1,16 @@
-// What the leader makes of each thing that it hears of a follower, by what it assumed before.
+// Tests how `Progress` handles each event in each of its states.
 import { describe, expect, it } from 'vitest';
 import { Progress } from '../src/progress.js';
 
 const window = { messages: 3, bytes: 100 };
 
-/** It is not known where the follower stands; the leader has just sent a message to find out. */
+/** The follower's position is unknown, and the leader has just sent a probe. */
 const probed = (): Progress => {
   const progress = new Progress(8, window);
   progress.sent(9, 10);
   return progress;
 };
-/** It holds the entries up to 5, and 6 to 9 are on their way in two messages. */
+/** The follower has entries up to 5. Entries 6 to 9 are in flight in two messages. */
 const followed = (): Progress => {
   const progress = new Progress(8, window);
   progress.accepted(5);
@@ -18,13 +18,13 @@ const followed = (): Progress => {
   progress.sent(9, 10);
   return progress;
 };
-/** The same with three messages, which fill the window. */
+/** Like `replicating`, but a third message fills the window. */
 const full = (): Progress => {
   const progress = followed();
   progress.sent(10, 10);
   return progress;
 };
-/** It held the entries up to 5, and now gets a snapshot of the first 20. */
+/** The follower has entries up to 5 and is receiving a snapshot at index 20. */
 const installing = (): Progress => {
   const progress = followed();
   progress.snapshotSent(20);
@@ -114,7 +114,7 @@ describe('a follower', () => {
     expect(shown(progress)).toEqual(expected);
   });
 
-  // Its own answer to the snapshot, or to a heartbeat, decides what follows.
+  // Sending stays paused until the follower replies to the snapshot or to a heartbeat.
   it.each([
     ['arrived: it is probed behind it', installing, true, ['probe', 5, 21, 0, waits]],
     ['failed: it is probed where it stood', installing, false, ['probe', 5, 6, 0, waits]],

@@ -1,4 +1,5 @@
-// Quorum arithmetic against a twin that tries every subset. CORRAL_SEED repeats a run.
+// Compares the quorum arithmetic with a brute-force search over all subsets. Set CORRAL_SEED to
+// repeat a run.
 import { randomInt } from 'node:crypto';
 import { seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
@@ -7,7 +8,7 @@ import { majorityIndex, majorityOf, tallyVotes } from '../src/quorum.js';
 const seed = Number(process.env['CORRAL_SEED'] ?? randomInt(2 ** 31));
 const configurations = 50_000;
 
-/** Every set of more than half of the members, as bits. */
+/** Returns every subset with more than half of the members, as a bit mask. */
 function majorities(size: number): number[] {
   const all = Array.from({ length: 2 ** size }, (_, bits) => bits);
   return all.filter((bits) => 2 * ones(bits) > size);
@@ -26,7 +27,7 @@ describe(`quorum arithmetic agrees with trying every subset (seed ${seed})`, () 
     const prng = seededPrng(seed);
     for (let n = 0; n < configurations; n += 1) {
       const matches = Array.from({ length: prng.below(8) }, () => prng.below(6));
-      // The best index for which there is a majority that has all of it.
+      // The highest index that every member of some majority has reached.
       let best = 0;
       for (const bits of majoritiesOf[matches.length]!) {
         const reached = matches.filter((_, i) => (bits >> i) & 1);

@@ -1,9 +1,9 @@
-// A member that has just connected may have missed what was said before.
+// Tests `reportReachable`. A member that has just connected may have missed earlier messages.
 import { describe, expect, it } from 'vitest';
 import { defaultConfig } from '../src/index.js';
 import { Bench, grant } from './support/bench.js';
 
-/** What `harness` says when it is connected to each of `nodes`. */
+/** Reports each of `nodes` as reachable and returns the messages sent as a result. */
 function told(bench: Bench, ...nodes: readonly string[]): unknown[] {
   bench.settle();
   for (const node of nodes) bench.core.reportReachable(node);

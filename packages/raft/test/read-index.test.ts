@@ -1,4 +1,4 @@
-// Which reads a leader answers, from which index on, and who has to confirm them.
+// Tests which reads a leader confirms, at which index, and whose replies it needs.
 import { describe, expect, it } from 'vitest';
 import {
   Bench,
@@ -10,7 +10,7 @@ import {
   settledLeader,
 } from './support/bench.js';
 
-/** The newest round that heartbeats among `sent` ask about. */
+/** Returns the latest read round in the heartbeats of `sent`. */
 function roundOf(sent: Parameters<typeof ofKind>[0]): number {
   return Math.max(0, ...ofKind(sent, 'heartbeat').map(({ readRound }) => readRound));
 }

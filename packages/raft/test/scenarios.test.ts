@@ -1,5 +1,7 @@
-// Tells every story in scenarios/ and compares; the language is in scenario/.
-//   UPDATE_GOLDENS=1 npx vitest run packages/raft/test/scenarios    rewrites them; review the difference
+// Runs each script in scenarios/ and compares the output with the recorded one. The script language
+// is implemented in scenario/.
+// To update the recorded output (review the diff afterward):
+//   UPDATE_GOLDENS=1 npx vitest run packages/raft/test/scenarios
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

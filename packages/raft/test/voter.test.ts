@@ -1,4 +1,5 @@
-// Whom a member gives its vote, and which votes a candidate counts, where the paper leaves a way to go wrong.
+// Tests which candidates a member votes for and which votes a candidate counts, in cases that are
+// easy to get wrong from the paper alone.
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../src/index.js';
 import { Bench, append, askVote, grant, heartbeat, ofKind, preGrant } from './support/bench.js';
@@ -160,7 +161,7 @@ describe('acknowledgements that wait for the disk', () => {
 });
 
 describe('a quick election', () => {
-  /** Follows b, of which it hears that it is gone. */
+  /** Creates a follower of b that has been told that b's process is gone. */
   function left(voters = ['a', 'b', 'c', 'd', 'e']): { bench: Bench; wake: () => void } {
     const bench = new Bench({ term: 1, voters });
     bench.step(heartbeat('b', 1));

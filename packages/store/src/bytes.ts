@@ -1,21 +1,25 @@
-// The alphabet of the snapshots of both stores, written and read. Integers are varints (7 bits a byte, low
-// first, up to 2^53 - 1), numbers are 8-byte little-endian floats, ids have 64 bits, texts are the number of
-// their bytes and then these: UTF-8, or latin1 where a text stands for any bytes.
+// Binary encoding primitives for the snapshots of both stores. Integers are varints (7 bits per
+// byte, least significant first, up to 2^53 - 1), numbers are 8-byte little-endian floats, and IDs
+// have 64 bits. Strings are length-prefixed, in UTF-8 or, if the string holds arbitrary bytes, in
+// latin1.
 import { readUtf8, utf8LengthMax, writeUtf8 } from './utf8.js';
 
 export { ChunkSource } from './chunk-source.js';
 
 const firstBytes = 4096;
-/** A buffer that grew beyond this for one huge value is not kept. */
+/** A buffer that has grown beyond this size for one huge value is released by `clear`. */
 const keptMax = 4 * 1024 * 1024;
 
-/** Buffers of Node take a long text faster than a loop does. This package runs without Node, too. */
+/**
+ * Node's Buffer writes long strings faster than a loop. It is optional, because this package also
+ * runs outside Node.
+ */
 type TextTaker = Uint8Array & { latin1Write(text: string, start: number, length: number): number };
 const { Buffer: nodeBuffer } = globalThis as {
   Buffer?: { allocUnsafeSlow(length: number): Uint8Array };
 };
 
-/** With memory of its own, from its beginning. */
+/** Allocates an unpooled buffer, so its byte offset is 0. */
 function newBytes(length: number): Uint8Array {
   return nodeBuffer?.allocUnsafeSlow(length) ?? new Uint8Array(length);
 }
@@ -33,7 +37,7 @@ export class ByteWriter {
     this.#bytes[this.#length++] = value;
   }
 
-  /** From 0 to 2^53 - 1. */
+  /** Writes an integer from 0 to 2^53 - 1 as a varint. */
   integer(value: number): void {
     this.#makeRoom(8);
     let rest = value;
@@ -43,20 +47,20 @@ export class ByteWriter {
     this.#bytes[this.#length++] = rest;
   }
 
-  /** Any number. */
+  /** Writes any number as a 64-bit float. */
   float(value: number): void {
     this.#eight((view) => view.setFloat64(0, value, true));
   }
 
-  /** A signed number of 64 bits. */
+  /** Writes a signed 64-bit integer. */
   id(value: bigint): void {
     this.#eight((view) => view.setBigInt64(0, value, true));
   }
 
   utf8(text: string): void {
     this.#makeRoom(utf8LengthMax(text) + 8);
-    // The length goes first and is as wide as the longest possible text would need, so that the
-    // text can be written in one pass; a varint may carry zeros at its end.
+    // Reserve enough bytes for the longest possible length prefix, so that the string can be
+    // written in one pass. A varint may be padded with trailing zero groups.
     const width = varintWidth(utf8LengthMax(text));
     const start = this.#length + width;
     const end = writeUtf8(text, this.#bytes, start);
@@ -80,7 +84,7 @@ export class ByteWriter {
     this.#length += text.length;
   }
 
-  /** The written bytes, until the next writing. */
+  /** Returns the bytes written so far. The view is valid only until the next write. */
   written(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
   }
@@ -105,7 +109,7 @@ export class ByteWriter {
   }
 }
 
-/** Reads what a ByteWriter wrote; `fail` is called, and must throw, when that is impossible. */
+/** Reads what a `ByteWriter` wrote. On invalid input it calls `fail`, which must throw. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
   readonly #fail: (reason: string) => never;
@@ -126,7 +130,7 @@ export class ByteReader {
 
   integer(): number {
     const first = this.#bytes[this.#at];
-    // Most have one byte.
+    // Fast path: most integers fit in one byte.
     if (first !== undefined && first < 0x80) {
       this.#at += 1;
       return first;
@@ -180,16 +184,16 @@ function varintWidth(value: number): number {
   return width;
 }
 
-/** Few enough for the arguments of a call. */
+/** Small enough to stay within the engine's limit on call arguments. */
 const unitsPerCall = 4096;
-/** Up to here a list of our own costs less than a call of the buffer. */
+/** Up to this length, a plain loop is cheaper than calling a Buffer method. */
 const shortMax = 16;
-/** One list for each short length. */
+/** One reusable array for each short length. */
 const lists = Array.from({ length: shortMax + 1 }, (_, length) =>
   new Array<number>(length).fill(0),
 );
 
-/** Buffers of Node make text by themselves: two kilobytes forty times as fast as below. */
+/** Node's Buffer decodes latin1 natively, about 40 times faster than the fallback for a 2 KB string. */
 type TextMaker = Uint8Array & { latin1Slice(start: number, end: number): string };
 
 function readLatin1(bytes: Uint8Array, start: number, end: number): string {
@@ -202,7 +206,7 @@ function readLatin1(bytes: Uint8Array, start: number, end: number): string {
   let text = '';
   for (let from = start; from < end; from += unitsPerCall) {
     const part = bytes.subarray(from, Math.min(from + unitsPerCall, end));
-    // An array-like is what apply wants; its type asks for more.
+    // `apply` accepts any array-like, but its type requires an array.
     text += String.fromCharCode.apply(null, part as ArrayLike<number> as number[]);
   }
   return text;

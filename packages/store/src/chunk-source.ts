@@ -1,4 +1,4 @@
-// Gives any number of bytes at a time from chunks of any size: a snapshot comes cut anywhere.
+// Reads exact byte counts from chunks of any size, because a snapshot may be split at any position.
 export class ChunkSource {
   readonly #chunks: Iterator<Uint8Array>;
   #current: Uint8Array = new Uint8Array(0);
@@ -7,7 +7,7 @@ export class ChunkSource {
     this.#chunks = chunks[Symbol.iterator]();
   }
 
-  /** Exactly `count` bytes, or undefined when there are fewer. */
+  /** Returns exactly `count` bytes, or undefined if fewer remain. */
   take(count: number): Uint8Array | undefined {
     const parts: Uint8Array[] = [];
     let missing = count;

@@ -1,5 +1,5 @@
-// Commands that change the store. They come out of the replicated log, so everything in them was
-// decided before: an expiration is an absolute time that the receiving member stamped.
+// Commands that modify the store. They come from the replicated log, so they must be deterministic.
+// For example, an expiration is an absolute time computed by the member that received the request.
 
 import type { StoreError } from './errors.js';
 import type { Event } from './event.js';
@@ -8,27 +8,27 @@ type Target = { readonly path: string };
 type Content = {
   readonly value: string;
   readonly dir: boolean;
-  /** Epoch milliseconds; undefined = permanent. */
+  /** Epoch milliseconds, or undefined for a permanent node. */
   readonly expiration: number | undefined;
-  /** Keep the value, change the expiration, tell no watcher. */
+  /** Changes only the expiration. The value is kept and watchers are not notified. */
   readonly refresh: boolean;
 };
 type Compare = {
-  /** Undefined = not compared. */
+  /** The value to compare against, or undefined to skip the comparison. */
   readonly prevValue: string | undefined;
-  /** 0 = not compared. */
+  /** The index to compare against, or 0 to skip the comparison. */
   readonly prevIndex: number;
 };
 
 export type Command =
   | (Target & Content & { readonly kind: 'set' })
-  /** `unique`: append a generated, ordered name (POST). */
+  /** With `unique`, a generated, ordered name is appended to the path (POST). */
   | (Target & Content & { readonly kind: 'create'; readonly unique: boolean })
   | (Target & Content & { readonly kind: 'update' })
   | (Target & Content & Compare & { readonly kind: 'compareAndSwap' })
   | (Target & { readonly kind: 'delete'; readonly dir: boolean; readonly recursive: boolean })
   | (Target & Compare & { readonly kind: 'compareAndDelete' })
-  /** Removes everything whose expiration is at or before `now` (epoch ms, the leader's clock). */
+  /** Removes all nodes that expire at or before `now` (epoch milliseconds on the leader's clock). */
   | { readonly kind: 'expire'; readonly now: number };
 
 export type CommandResult =

@@ -1,20 +1,19 @@
-// A 128-bit hash of what a store holds, to find out whether members have diverged. It detects
-// accidents, not attacks: whoever chooses keys and values can make collisions.
+// A 128-bit hash of a store's content, used to detect diverged members. It is not cryptographic:
+// anyone who chooses keys and values can create collisions.
 //
-// Each node is hashed with its key and fields; the hashes are added up lane by lane. Addition does
-// not care for order, so the order in which a directory came to its children does not matter and
-// nothing has to be sorted.
+// Each node is hashed with its key and fields, and the hashes are summed per lane. Addition is
+// commutative, so the order of a directory's children does not matter and nothing has to be sorted.
 import type { TreeNode } from './node.js';
 
-/** 32 hex digits over the store index and all nodes. */
+/** Hashes the store index and all nodes to 32 hex digits. */
 export function contentHash(root: TreeNode, index: number): string {
   const sum = new Uint32Array(4);
   const lanes = new Uint32Array(4);
   const scratch = new DataView(new ArrayBuffer(8));
   mixNumber(start(lanes), index, scratch);
   addTo(sum, finish(lanes));
-  // The state after a directory's key is where its children's keys go on, so that deep trees do
-  // not hash the same beginnings over and over.
+  // Children continue from the hash state after their directory's key, so that deep trees do not
+  // hash the same prefixes repeatedly.
   const open = [{ directory: root, state: start(new Uint32Array(4)) }];
   for (let frame = open.pop(); frame !== undefined; frame = open.pop()) {
     for (const node of frame.directory.children?.values() ?? []) {
@@ -28,7 +27,7 @@ export function contentHash(root: TreeNode, index: number): string {
   return Array.from(sum, (lane) => lane.toString(16).padStart(8, '0')).join('');
 }
 
-/** The flags keep an empty file and a directory, and "no TTL" and "TTL 0", apart. */
+/** The flags distinguish an empty file from a directory, and no TTL from an expiration of 0. */
 function mixFields(lanes: Uint32Array, node: TreeNode, scratch: DataView): void {
   mixWord(lanes, (node.value === undefined ? 1 : 2) + (node.ttl === undefined ? 4 : 8));
   mixString(lanes, node.value ?? '');
@@ -45,7 +44,10 @@ function start(lanes: Uint32Array): Uint32Array {
   return lanes;
 }
 
-/** Each lane takes up the word and leans on its neighbour, so the four are not one hash thrice. */
+/**
+ * Each lane mixes in the word and the neighboring lane, so that the four lanes are not just repeats
+ * of one hash.
+ */
 function mixWord(lanes: Uint32Array, word: number): void {
   const [a = 0, b = 0, c = 0, d = 0] = [lanes[0], lanes[1], lanes[2], lanes[3]];
   const first = b ^ Math.imul(a ^ word, 0x239b961b);
@@ -55,7 +57,7 @@ function mixWord(lanes: Uint32Array, word: number): void {
   lanes[3] = first ^ Math.imul(d ^ word, 0xa1e38b93);
 }
 
-/** The length goes first, which parts neighbouring strings. Two UTF-16 units make a word. */
+/** Mixes in the length first, to separate adjacent strings, then two UTF-16 code units per word. */
 function mixString(lanes: Uint32Array, text: string): void {
   mixWord(lanes, text.length);
   let at = 0;
@@ -71,7 +73,7 @@ function mixNumber(lanes: Uint32Array, value: number, scratch: DataView): void {
   mixWord(lanes, scratch.getUint32(4, true));
 }
 
-/** Spreads every bit over its lane (the finaliser of MurmurHash3) after a last round of mixing. */
+/** Runs a last round of mixing, then applies the MurmurHash3 finalizer to each lane. */
 function finish(lanes: Uint32Array): Uint32Array {
   for (let round = 0; round < 4; round += 1) mixWord(lanes, round);
   for (let lane = 0; lane < 4; lane += 1) {

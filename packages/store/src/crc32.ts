@@ -1,6 +1,6 @@
-// CRC-32 (the polynomial of IEEE 802.3, as in zip and gzip), four bytes at a time.
+// CRC-32 with the IEEE 802.3 polynomial, as in zip and gzip. Processes four bytes at a time.
 
-/** The checksum of bytes `start` to `end`, as an unsigned 32-bit number. */
+/** Returns the checksum of the bytes from `start` to `end` as an unsigned 32-bit integer. */
 export function crc32(bytes: Uint8Array, start: number, end: number): number {
   let crc = -1;
   let at = start;

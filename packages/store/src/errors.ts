@@ -1,17 +1,18 @@
-// Refusals of the store: etcd v2 error codes (etcd 2.3 documentation, errorcode.md). They are
-// values, not exceptions: a failed compare is an ordinary answer. Only a damaged snapshot throws.
+// The store's errors, with etcd v2 error codes (errorcode.md in the etcd 2.3 documentation). They
+// are return values, because a failed compare is an ordinary result. Only snapshot errors are
+// thrown.
 
 export type StoreErrorCode = 100 | 101 | 102 | 104 | 105 | 107 | 108 | 401;
 
 export type StoreError = {
   readonly code: StoreErrorCode;
-  /** A full store path or an explanation; the server trims its prefix from paths. */
+  /** A full store path or an explanation. The server strips its prefix from paths. */
   readonly cause: string;
-  /** The store index at the time. */
+  /** The store index when the error occurred. */
   readonly index: number;
 };
 
-/** The `message` of an etcd v2 error body for each code that the store gives. */
+/** The `message` of the etcd v2 error body for each code that the store returns. */
 export const storeErrorMessages: Readonly<Record<StoreErrorCode, string>> = {
   100: 'Key not found',
   101: 'Compare failed',
@@ -24,8 +25,8 @@ export const storeErrorMessages: Readonly<Record<StoreErrorCode, string>> = {
 };
 
 /**
- * `E_SNAPSHOT_DAMAGED`: the bytes are not a whole snapshot of a version that this code reads.
- * `E_SNAPSHOT_BUSY`: a snapshot was begun while another one was still being written.
+ * `E_SNAPSHOT_DAMAGED`: the data is not a complete snapshot in a supported version.
+ * `E_SNAPSHOT_BUSY`: a snapshot was started while another was still being written.
  */
 export type StoreSnapshotErrorCode = 'E_SNAPSHOT_DAMAGED' | 'E_SNAPSHOT_BUSY';
 

@@ -1,20 +1,21 @@
-// The last changes of the store, so that a watcher can start in the past. Every index has exactly
-// one record (refreshes too), which makes finding an index a matter of arithmetic.
+// A ring buffer of the store's latest events, which lets a watch start at a past index. Every index
+// has exactly one record, including refreshes, so a record's position can be computed from its
+// index.
 import type { Event } from './event.js';
 import type { RemovedNames } from './removed-names.js';
 
 export type HistoryRecord = {
   readonly event: Event;
-  /** What vanished below a directory; undefined for all other events. */
+  /** The names below a removed directory. Undefined for all other events. */
   readonly vanished: RemovedNames | undefined;
 };
 
 export class EventHistory {
   readonly #capacity: number;
   readonly #ring: HistoryRecord[] = [];
-  /** Index of the newest record; 0 when there is none. */
+  /** Index of the newest record, or 0 if there is none. */
   #lastIndex = 0;
-  /** Index of the very first record, which has place 0. */
+  /** Index of the first record ever added, which was stored in slot 0. */
   #firstIndex = 0;
 
   constructor(capacity: number) {
@@ -24,12 +25,12 @@ export class EventHistory {
     this.#capacity = capacity;
   }
 
-  /** The oldest index whose event is still there; one above the last when there is none. */
+  /** The oldest index still in the history, or `lastIndex + 1` if the history is empty. */
   get oldestIndex(): number {
     return this.#lastIndex - this.#ring.length + 1;
   }
 
-  /** Index of the newest record; 0 when there is none. */
+  /** Index of the newest record, or 0 if there is none. */
   get lastIndex(): number {
     return this.#lastIndex;
   }
@@ -42,12 +43,12 @@ export class EventHistory {
   add(record: HistoryRecord): void {
     const index = record.event.storeIndex;
     if (this.#ring.length === 0) this.#firstIndex = index;
-    // While the ring grows, the place of the next index is its length: this appends.
+    // Until the ring is full, the next slot equals its length, so this appends.
     this.#ring[this.#place(index)] = record;
     this.#lastIndex = index;
   }
 
-  /** The record of an index between `oldestIndex` and `lastIndex`. */
+  /** Returns the record at `index`, or undefined if it is outside the history. */
   at(index: number): HistoryRecord | undefined {
     if (index < this.oldestIndex || index > this.#lastIndex) return undefined;
     return this.#ring[this.#place(index)];

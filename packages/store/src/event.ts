@@ -1,4 +1,5 @@
-// What a command did: the answer to its client and the news for watchers are the same value.
+// An `Event` describes what a command did. The same value is returned to the client and delivered
+// to watchers.
 
 export type Action =
   | 'get'
@@ -10,15 +11,18 @@ export type Action =
   | 'compareAndDelete'
   | 'expire';
 
-/** A node as clients see it. Keys are full store paths ("/1/a"); the server trims its prefix. */
+/** A node as clients see it. Keys are full store paths, such as "/1/a". The server strips its prefix. */
 export type NodeView = {
   readonly key: string;
   /** Undefined for directories and for the node of a delete or expire event. */
   readonly value: string | undefined;
   readonly dir: boolean;
-  /** Epoch milliseconds; undefined = permanent. The remaining ttl is reckoned when rendered. */
+  /**
+   * Epoch milliseconds, or undefined for a permanent node. The remaining TTL is computed when the
+   * node is rendered.
+   */
   readonly expiration: number | undefined;
-  /** Children of a directory, when they were asked for. */
+  /** The children of a directory, if they were requested. */
   readonly nodes: readonly NodeView[] | undefined;
   readonly modifiedIndex: number;
   readonly createdIndex: number;
@@ -30,8 +34,8 @@ export type Event = {
   readonly prevNode: NodeView | undefined;
   /** The store index after the operation. */
   readonly storeIndex: number;
-  /** True for refreshes, which no watcher hears of. */
+  /** True for a TTL refresh, which is not delivered to watchers. */
   readonly refresh: boolean;
-  /** True when nothing was there before (HTTP 201). */
+  /** True if the node did not exist before (HTTP 201). */
   readonly created: boolean;
 };

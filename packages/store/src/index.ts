@@ -1,4 +1,4 @@
-// The names that servers may use.
+// The public API of the v2 store.
 
 // The state machine
 export { Store } from './store.js';
@@ -16,14 +16,14 @@ export type { Listing, ListingPart } from './listing.js';
 export type { StoreStats } from './store-stats.js';
 export type { PlainContent, PlainNode } from './plain-content.js';
 
-// Commands and what comes of them
+// Commands and their results
 export type { Command, CommandResult } from './commands.js';
 export type { WriteCommand } from './writes.js';
 export type { Action, Event, NodeView } from './event.js';
 
-// Refusals and errors
+// Errors
 export { StoreSnapshotError, storeErrorMessages } from './errors.js';
 export type { StoreError, StoreErrorCode, StoreSnapshotErrorCode } from './errors.js';
 
-// Paths, as the store sees them
+// Path normalization
 export { cleanPath } from './path.js';

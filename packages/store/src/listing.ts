@@ -1,5 +1,6 @@
-// What a read of a node gives, in parts and in the order in which it is told, as it was when the listing began.
-// No part costs more than a small value and a name, whatever the size of the tree.
+// Streams the result of a read one part at a time, in output order, as of the moment the listing
+// started. Each step costs at most one small value and one name, regardless of the size of the
+// tree.
 import type { NodeView } from './event.js';
 import type { NodeContent, TreeNode } from './node.js';
 import { childKey, isHiddenName } from './path.js';
@@ -9,21 +10,28 @@ import { viewOf } from './views.js';
 
 export type ListingOptions = { readonly recursive: boolean; readonly sorted: boolean };
 
-/** `begin` and `end` enclose what is in a directory. A `leaf` is a file, or a directory that is not opened. */
+/**
+ * `begin` and `end` parts enclose a directory's children. A `leaf` is a file, or a directory whose
+ * children are not listed.
+ */
 export type ListingPart = { readonly at: 'leaf' | 'begin' | 'end'; readonly node: NodeView };
 
-/** Read it to its end, or end it. */
+/** An incremental read. Either consume it completely or call `end`. */
 export interface Listing {
-  /** A number: there is nothing to tell yet, and it took so many small steps. Undefined: it is over. */
+  /**
+   * Returns the next part, or undefined when the listing is finished. A number means that no part
+   * is ready yet, and gives the number of small steps of work done.
+   */
   next(): ListingPart | number | undefined;
   /**
-   * Keeps the moment from now on. Without it the listing has to be read before the next command. `onLost` is
-   * called if what it keeps is too much; it is over then, and not complete.
+   * Pins the current state of the tree. Without this, the listing must be consumed before the next
+   * command. If pinning retains too much memory, `onLost` is called and the listing is aborted
+   * before it is complete.
    */
   hold(onLost: () => void): void;
-  /** Harmless when it is over. */
+  /** Releases the listing. Safe to call after it has finished. */
   end(): void;
-  /** Whether it tells of more nodes below the first. To be asked before it is read. */
+  /** True if the listing has more than `nodes` nodes below its root. Call it before `next`. */
   hasMoreThan(nodes: number): boolean;
 }
 

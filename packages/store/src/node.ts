@@ -1,13 +1,13 @@
-// One node of the tree, a file or a directory. A single class with every field set in the
-// constructor keeps all nodes of one shape. Only tree.ts changes nodes, since changes have to be
-// told to open pictures first.
+// A node of the tree, either a file or a directory. One class that sets every field in its
+// constructor gives all nodes the same object shape. Only tree.ts mutates nodes, because open read
+// views must be notified first.
 
 export type Children = Map<string, TreeNode>;
 
-/** Epoch of nodes that were always there: the root and the namespace roots. */
+/** The epoch of nodes that always exist: the root and the namespace roots. */
 export const epochAlways = -1;
 
-/** What a node is besides its place. */
+/** A node's data, apart from its position in the tree. */
 export type NodeContent = {
   /** Undefined for directories. */
   readonly value: string | undefined;
@@ -25,9 +25,9 @@ export class TreeNode {
   children: Children | undefined;
   createdIndex: number;
   modifiedIndex: number;
-  /** Its place among the nodes that expire; undefined = permanent. */
+  /** The node's entry in the TTL heap, or undefined if the node is permanent. */
   ttl: TtlEntry | undefined;
-  /** How many pictures had begun when it was made; those do not show it. */
+  /** The number of read views opened before this node was created. Those views do not include it. */
   readonly epoch: number;
 
   constructor(
@@ -47,13 +47,13 @@ export class TreeNode {
     this.epoch = epoch;
   }
 
-  /** Epoch milliseconds; undefined = permanent. */
+  /** Epoch milliseconds, or undefined for a permanent node. */
   get expiration(): number | undefined {
     return this.ttl?.expiration;
   }
 }
 
-/** The full key of a node that is in the tree. */
+/** Returns the full key of a node that is in the tree. */
 export function keyOf(node: TreeNode): string {
   if (node.parent === undefined) return '/';
   let key = '';
@@ -61,7 +61,7 @@ export function keyOf(node: TreeNode): string {
   return key;
 }
 
-/** How many ancestors a node has. */
+/** Returns the number of ancestors of a node. */
 export function depthOf(node: TreeNode): number {
   let depth = 0;
   for (let at = node.parent; at !== undefined; at = at.parent) depth += 1;
@@ -72,7 +72,7 @@ export class TtlEntry {
   readonly node: TreeNode;
   /** Epoch milliseconds. */
   expiration: number;
-  /** Position in the heap; -1 when it is not in it. */
+  /** Position in the heap, or -1 if the entry is not in the heap. */
   slot: number;
 
   constructor(node: TreeNode, expiration: number, slot: number) {

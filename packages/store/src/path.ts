@@ -1,5 +1,5 @@
-// Paths of the key tree: cleaning what clients send, hidden names, the order of keys, and names
-// as independent strings. Nothing here knows of nodes.
+// Path helpers for the key tree: normalization, hidden names, key order and string copying. They do
+// not depend on tree nodes.
 
 /**
  * The canonical form of a path: one leading slash, no empty, "." or ".." segments, no trailing
@@ -16,35 +16,35 @@ export function cleanPath(path: string): string {
   return `/${kept.join('/')}`;
 }
 
-/** True for names that listings and recursive watches leave out. */
+/** True for names that start with "_", which listings and recursive watches omit. */
 export function isHiddenName(name: string): boolean {
   return name.charCodeAt(0) === 95;
 }
 
-/** The key of a child; `parent` is a clean path. */
+/** Returns the key of a child. `parent` must be a clean path. */
 export function childKey(parent: string, name: string): string {
   return parent === '/' ? `/${name}` : `${parent}/${name}`;
 }
 
-/** The clean path of the directory that holds `path`; the root holds itself. */
+/** Returns the parent directory of a clean path. The root is its own parent. */
 export function parentPath(path: string): string {
   const slash = path.lastIndexOf('/');
   return slash <= 0 ? '/' : path.slice(0, slash);
 }
 
-/** The last segment of a clean path; '' for the root. */
+/** Returns the last segment of a clean path, or '' for the root. */
 export function lastName(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
-/** The segments of a clean path; none for the root. */
+/** Splits a clean path into its segments. The root has none. */
 export function segmentsOf(path: string): readonly string[] {
   return path === '/' ? [] : path.slice(1).split('/');
 }
 
 /**
- * Orders names as their UTF-8 bytes are ordered, which is the order of code points. JavaScript's
- * own `<` compares UTF-16 units and would put U+1F600 before U+FF5E.
+ * Compares names in UTF-8 byte order, which is also code point order. JavaScript's `<` compares
+ * UTF-16 code units, and would put U+1F600 before U+FF5E.
  */
 export function compareNames(left: string, right: string): number {
   const length = Math.min(left.length, right.length);
@@ -57,11 +57,12 @@ export function compareNames(left: string, right: string): number {
 }
 
 /**
- * A copy of `name` with storage of its own. A piece cut out of a longer string keeps the whole of
- * it alive in V8, so a short name could hold on to the request it came with.
+ * Returns a copy of `name` that shares no memory with it. In V8, a substring keeps its parent
+ * string alive, so a short name could retain the whole request that it came from.
  */
 export function ownCopy(name: string): string {
-  // V8 copies pieces below 13 units anyway; very long ones are not worth an argument list.
+  // V8 already copies substrings shorter than 13 code units. Very long names are not worth passing
+  // as an argument list.
   if (name.length < 13 || name.length > 1024) return name;
   const units = new Array<number>(name.length);
   for (let at = 0; at < name.length; at += 1) units[at] = name.charCodeAt(at);
@@ -75,7 +76,7 @@ function isClean(path: string): boolean {
   return !path.includes('//') && !path.includes('/.');
 }
 
-/** Units of surrogate pairs stand for code points above all of U+E000..U+FFFF. */
+/** Orders surrogates after U+E000..U+FFFF, because they encode higher code points. */
 function rank(unit: number): number {
   if (unit < 0xd800) return unit;
   return unit < 0xe000 ? unit + 0x2000 : unit - 0x800;

@@ -1,36 +1,41 @@
-// Pictures of a tree while it goes on changing (copy on write). Before a node changes or leaves, the tree says
-// so, and what the open pictures may still have to read is put aside, once.
+// Copy-on-write read views, which show the tree at a point in time while it keeps changing. The
+// tree reports each node before it modifies or removes it, and the old state is saved once for all
+// open views.
 //
-// What is put aside between two beginnings is one layer. A picture looks into its own layer, into all newer
-// ones, and then into the tree. No layer knows an older one: what no open picture can reach is garbage.
+// The state saved between the opening of one view and the next forms a layer. A view looks in its
+// own layer, then in all newer layers, then in the live tree. Layers never refer to older ones, so
+// a layer that no open view can reach is garbage collected.
 import type { NodeContent, TreeNode } from './node.js';
 
 type Layer = {
   readonly contents: Map<TreeNode, NodeContent>;
-  /** Nodes that have left a directory. They never change again, nor does what is below them. */
+  /** Removed nodes, keyed by their former parent. They and their descendants never change again. */
   readonly removed: Map<TreeNode, TreeNode[]>;
   newer: Layer | undefined;
 };
 
-/** What an entry of a layer takes beside its value, about. */
+/** Approximate memory overhead of a layer entry, excluding its value. */
 const entryBytes = 200;
 
 export class Pictures {
-  /** How many have begun. A node that is made now belongs to those that begin later. */
+  /** The number of views opened so far. A node created now appears only in views opened later. */
   epoch = 0;
   readonly #bytesMax: number;
   /** Oldest first. */
   readonly #open: Picture[] = [];
   #newest: Layer | undefined;
-  /** What was ever put aside. */
+  /** Total bytes ever saved for views. */
   #bytes = 0;
 
-  /** A picture that may be lost is when more than `bytesMax` have been put aside since it began. */
+  /**
+   * A view with an `onLost` callback is evicted once more than `bytesMax` bytes have been saved
+   * since it was opened.
+   */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
-  /** Shows the tree of this moment until it ends. With `onLost` it may be taken away. */
+  /** Opens a view of the current tree. If `onLost` is given, the view may be evicted. */
   begin(onLost?: () => void): Picture {
     this.epoch += 1;
     const layer: Layer = { contents: new Map(), removed: new Map(), newer: undefined };
@@ -42,7 +47,7 @@ export class Pictures {
     return picture;
   }
 
-  /** `node` is about to change in place. */
+  /** Saves the content of `node`. Call it before modifying the node in place. */
   keepContent(node: TreeNode): void {
     const layer = this.#newest;
     if (layer === undefined || node.epoch >= this.epoch || layer.contents.has(node)) return;
@@ -51,7 +56,7 @@ export class Pictures {
     this.#count(value);
   }
 
-  /** `node` is about to leave its directory, with all below it. */
+  /** Saves `node` and its subtree. Call it before removing the node from its directory. */
   keepRemoved(node: TreeNode): void {
     const { parent } = node;
     const layer = this.#newest;
@@ -62,7 +67,7 @@ export class Pictures {
     this.#count(node.value);
   }
 
-  /** `node` is below one that has left. */
+  /** Accounts for the memory of a descendant of a removed node. */
   keepBelow(node: TreeNode): void {
     if (node.epoch < this.epoch) this.#count(node.value);
   }
@@ -107,7 +112,7 @@ export class Picture {
     this.#onEnd = onEnd;
   }
 
-  /** Whether a node was there, if its directory was. */
+  /** True if the node existed when the view was opened, provided that its directory did. */
   has(node: TreeNode): boolean {
     return node.epoch < this.#epoch;
   }
@@ -120,7 +125,10 @@ export class Picture {
     return node;
   }
 
-  /** All that were in a directory, and maybe some that were not (see `has`). */
+  /**
+   * Returns all children that the directory had when the view was opened. The result may include
+   * newer nodes, so filter it with `has`.
+   */
   childrenOf(directory: TreeNode): TreeNode[] {
     const found = [...(directory.children?.values() ?? [])];
     for (let layer: Layer | undefined = this.#layer; layer !== undefined; layer = layer.newer) {
@@ -129,7 +137,7 @@ export class Picture {
     return found;
   }
 
-  /** Nothing is put aside for it any more. Harmless when it has ended. */
+  /** Stops saving state for this view. Safe to call more than once. */
   end(): void {
     this.#onEnd(this);
   }

@@ -1,5 +1,5 @@
-// Content that another program kept in a form of its own: plain nodes and events in, the structures
-// of a store out. What is taken over keeps its indexes and expirations.
+// Imports content from another program. Converts plain nodes and events into the store's data
+// structures, preserving their indexes and expirations.
 import type { Event } from './event.js';
 import { EventHistory } from './event-history.js';
 import { keyOf } from './node.js';
@@ -14,27 +14,27 @@ export type PlainNode = NodeContent & { readonly path: string };
 
 export type PlainContent = {
   readonly index: number;
-  /** Directories before what is in them. */
+  /** Each directory must precede its children. */
   readonly nodes: Iterable<PlainNode>;
-  /** Oldest first. Only those count that lead to `index` without a hole. */
+  /** Oldest first. Only the consecutive events that end at `index` are imported. */
   readonly events: readonly Event[];
-  /** Missing ones are zero. */
+  /** Missing counters default to zero. */
   readonly counters?: Partial<Counters>;
 };
 
-/** Throws a RangeError when a node is in no directory, or is there twice. */
+/** Throws a `RangeError` if a node has no parent directory or appears twice. */
 export function fromPlain(content: PlainContent, options: ContentOptions): StoreContent {
   const { index } = content;
   const tree = new Tree(options.namespaces);
   for (const node of content.nodes) addNode(tree, node);
   const history = new EventHistory(options.historyMax);
-  // What vanished below a removed directory is not told: watches from the past on a node that was in
-  // one do not see that event.
+  // Imported events do not list the children of a removed directory, so a watch on such a child
+  // that starts in the past misses the removal.
   for (const event of lastRun(content.events, index)) history.add({ event, vanished: undefined });
   return { index, counters: { ...newCounters(), ...content.counters }, tree, history };
 }
 
-/** Those below `root`, directories before what is in them. */
+/** Yields the nodes below `root`, each directory before its children. */
 export function* plainNodes(root: TreeNode): Generator<PlainNode> {
   const waiting = [...(root.children?.values() ?? [])];
   for (let node = waiting.pop(); node !== undefined; node = waiting.pop()) {
@@ -57,7 +57,10 @@ function addNode(tree: Tree, node: PlainNode): void {
   tree.fill(tree.add(parent, lastName(path), node.value, node.createdIndex), node);
 }
 
-/** The events at the end that follow each other up to `index`; a store has one at least. */
+/**
+ * Returns the consecutive events that end at `index`. If there are none, returns a placeholder,
+ * because a store with a nonzero index needs at least one.
+ */
 function lastRun(events: readonly Event[], index: number): readonly Event[] {
   let first = events.length;
   while (first > 0 && events[first - 1]?.storeIndex === index - (events.length - first)) first -= 1;
@@ -69,7 +72,7 @@ function lastRun(events: readonly Event[], index: number): readonly Event[] {
     node: { ...node, modifiedIndex: index, createdIndex: 0 },
     prevNode: undefined,
     storeIndex: index,
-    // No watcher hears of it.
+    // Refresh events are not delivered to watchers.
     refresh: true,
     created: false,
   };

@@ -1,10 +1,10 @@
-// The names that were below a removed directory: history needs them to answer watches on them. A removal costs
-// the same however much was in the directory, since its nodes stay as they are and are walked afterwards, in
-// steps. The walk also says of each node that it is gone (see Tree.tidy), and then lets go of all.
+// The names below a removed directory, which the event history needs to serve watches on them.
+// Removal takes constant time, because the subtree is left intact and walked incrementally
+// afterward. The walk reports each node as removed (see `Tree.tidy`), then releases the subtree.
 import type { TreeNode } from './node.js';
 
 export class RemovedNames {
-  /** Until the walk has come to its end. */
+  /** The removed directory. Undefined once the walk has finished. */
   #top: TreeNode | undefined;
   readonly #open: Iterator<TreeNode>[] = [];
   readonly #onGone: (node: TreeNode) => void;
@@ -16,19 +16,19 @@ export class RemovedNames {
     if (top?.children !== undefined) this.#open.push(top.children.values());
   }
 
-  /** Of a directory that has left its tree. */
+  /** Collects the names below a directory that has been removed from its tree. */
   static below(top: TreeNode, onGone: (node: TreeNode) => void): RemovedNames {
     return new RemovedNames(top, onGone);
   }
 
-  /** As `packed` gave them. */
+  /** Restores the names from the result of `pack`. */
   static from(packed: string): RemovedNames {
     const names = new RemovedNames(undefined, () => undefined);
     names.#packed = packed;
     return names;
   }
 
-  /** Walks on by so many nodes; true when nothing is left to do. */
+  /** Walks up to `nodes` more nodes. Returns true when the walk has finished. */
   step(nodes: number): boolean {
     if (this.#top === undefined) return true;
     const names: string[] = [];
@@ -53,15 +53,16 @@ export class RemovedNames {
   }
 
   /**
-   * A walk through what was there: each name is followed by what was below it and then an empty name, parted by
-   * slashes. That is linear in size however deep it was, which a list of paths would not be.
+   * Serializes the subtree in preorder, separated by slashes. Each name is followed by its
+   * descendants and then by an empty name. Unlike a list of paths, this stays linear in size
+   * however deep the tree is.
    */
   packed(): string {
     this.step(Infinity);
     return this.#packed;
   }
 
-  /** Whether a relative path was there. */
+  /** True if the relative path existed below the directory. */
   include(path: string): boolean {
     const wanted = path.split('/');
     if (this.#top === undefined) return packedNamesInclude(this.#packed, wanted);
@@ -72,7 +73,7 @@ export class RemovedNames {
 }
 
 function packedNamesInclude(packed: string, wanted: readonly string[]): boolean {
-  // Most that ask were not there, and this is much quicker to see.
+  // Most lookups miss, and a substring search rules them out quickly.
   if (!packed.includes(wanted.at(-1) ?? '')) return false;
   let depth = 0;
   let matched = 0;

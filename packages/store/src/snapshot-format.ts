@@ -1,5 +1,5 @@
-// The records of a snapshot, one function to write and one to read each. The layout is described
-// in ../FORMAT.md; a change of it needs a new version number.
+// Encodes and decodes the records of a snapshot. ../FORMAT.md describes the layout. Any change to
+// it requires a new version number.
 import type { ByteReader, ByteWriter } from './bytes.js';
 import type { Action, Event, NodeView } from './event.js';
 import type { HistoryRecord } from './event-history.js';
@@ -8,9 +8,9 @@ import { counterNames, newCounters } from './store-stats.js';
 import type { NodeContent } from './node.js';
 import { RemovedNames } from './removed-names.js';
 
-/** "CORRALST" and the version. */
+/** The magic bytes "CORRALST", followed by the version. */
 export const preamble: readonly number[] = [0x43, 0x4f, 0x52, 0x52, 0x41, 0x4c, 0x53, 0x54, 1];
-/** Length and CRC of the payload, four bytes each, little-endian. */
+/** A frame header holds the payload's length and CRC, each as four little-endian bytes. */
 export const frameHeaderBytes = 8;
 
 export const recordTag = { head: 1, event: 2, move: 3, node: 4, end: 5 } as const;
@@ -26,7 +26,7 @@ export function writeHead(to: ByteWriter, head: HeadRecord): void {
   for (const name of counterNames) to.integer(head.counters[name]);
 }
 
-/** Counters that this version does not know are passed over; missing ones are zero. */
+/** Skips counters that this version does not know. Missing counters are zero. */
 export function readHead(from: ByteReader): HeadRecord {
   const index = from.integer();
   const counters = newCounters();
@@ -39,11 +39,11 @@ export function readHead(from: ByteReader): HeadRecord {
   return { index, counters };
 }
 
-/** Moves from the directory of the last node to that of the next one. */
+/** A move from the previous node's directory to the next node's directory. */
 export type DirectoryMove = {
-  /** How many levels up, first. */
+  /** Number of levels to go up first. */
   readonly up: number;
-  /** Then down through these. */
+  /** The directories to descend through afterward. */
   readonly names: readonly string[];
 };
 
@@ -90,7 +90,7 @@ export function writeEvent(to: ByteWriter, { event, vanished }: HistoryRecord): 
   if (vanished !== undefined) to.utf8(vanished.packed());
 }
 
-/** Undefined when the action is none that this version knows. */
+/** Returns undefined if the action is unknown to this version. */
 export function readEvent(from: ByteReader): HistoryRecord | undefined {
   const action = actions[from.byte()];
   if (action === undefined) return undefined;
@@ -121,7 +121,7 @@ export function readEnd(from: ByteReader): EndRecord {
   return { nodes, events: from.integer() };
 }
 
-/** A place in this list is what snapshots hold. Append only. */
+/** Snapshots store an action as its index in this list, so only append to it. */
 const actions: readonly Action[] = [
   'get',
   'set',

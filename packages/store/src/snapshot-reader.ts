@@ -1,6 +1,6 @@
-// Reads a snapshot into fresh structures and checks everything on the way: preamble, version,
-// lengths, checksums, that the tree hangs together, that the history has no hole, the end mark and
-// its counts. Any doubt throws StoreSnapshotError; nothing that exists is touched.
+// Reads a snapshot into new data structures and validates it: preamble, version, lengths,
+// checksums, tree structure, history continuity, and the end record with its counts. Any problem
+// throws a `StoreSnapshotError` and leaves the existing store untouched.
 import { ByteReader } from './bytes.js';
 import { ChunkSource } from './chunk-source.js';
 import { crc32 } from './crc32.js';
@@ -34,7 +34,7 @@ export type ContentOptions = {
   readonly historyMax: number;
 };
 
-/** The content that a snapshot holds; the chunks may be cut anywhere. It pauses behind each frame. */
+/** Parses a snapshot whose chunks may be split at any position. Yields after each frame. */
 export function* readSnapshot(
   chunks: Iterable<Uint8Array>,
   options: ContentOptions,
@@ -72,7 +72,7 @@ class ContentBuilder {
   readonly #history: EventHistory;
   #head: HeadRecord | undefined;
   #directory: TreeNode;
-  /** Directories that were made for their children and whose own record has yet to come. */
+  /** Directories that were created for their children and whose own record has not been read yet. */
   readonly #awaited = new Set<TreeNode>();
   #nodes = 0;
   #events = 0;
@@ -88,7 +88,7 @@ class ContentBuilder {
     return this.#ended;
   }
 
-  /** Takes in one record. */
+  /** Reads one record. */
   read(from: ByteReader): void {
     const tag = from.byte();
     if (this.#ended) return damaged('there is a record after its end');
@@ -161,7 +161,7 @@ class ContentBuilder {
       this.#tree.fill(present, content);
       return;
     }
-    // Of files it is cheaper to see afterwards whether there was one.
+    // For files, it is cheaper to detect a duplicate afterward, from the unchanged size.
     const before = directory.children?.size;
     this.#tree.load(directory, name, content);
     if (directory.children?.size !== before) return;

@@ -1,5 +1,6 @@
-// Writes a picture of the store in slices while commands go on. Every node of the moment of beginning is
-// written exactly once; changes since are what pictures.ts leaves out.
+// Writes a snapshot of the store incrementally while commands continue to run. Every node that
+// existed at the start is written exactly once. A read view (see read-views.ts) hides later
+// changes.
 import { ByteWriter } from './bytes.js';
 import { crc32 } from './crc32.js';
 import type { HistoryRecord } from './event-history.js';
@@ -18,9 +19,9 @@ import {
 import type { Picture } from './pictures.js';
 import type { Tree } from './tree.js';
 
-/** Passing over a node that needs no writing counts as this many bytes of work. */
+/** Skipping a node counts as this many bytes of work. */
 const bytesPerSkip = 8;
-/** Of a removed directory that nobody has walked yet: a millisecond or less. */
+/** How many names of a removed directory to walk in one step, which takes a millisecond or less. */
 const namesPerStep = 1_000;
 
 export class SnapshotWriter {
@@ -28,11 +29,11 @@ export class SnapshotWriter {
   readonly #picture: Picture;
   readonly #to = new ByteWriter();
   #events: readonly HistoryRecord[];
-  /** The directories that the walk is in, as far as it has come. */
+  /** The directories being traversed, each with the position of its next child. */
   readonly #open: { readonly nodes: readonly TreeNode[]; next: number }[] = [];
   #eventsWritten = 0;
   #nodesWritten = 0;
-  /** The directory that node records now refer to. */
+  /** The directory that subsequent node records belong to. */
   #directory: TreeNode;
   #started = false;
   #finished = false;
@@ -50,7 +51,7 @@ export class SnapshotWriter {
     return this.#finished;
   }
 
-  /** The next chunk, after about `maxBytes` of work; undefined when there is no more. */
+  /** Does about `maxBytes` of work and returns the next chunk, or undefined when finished. */
   next(maxBytes: number): Uint8Array | undefined {
     if (this.#finished) return undefined;
     let skipped = 0;
@@ -63,7 +64,7 @@ export class SnapshotWriter {
     return this.#takeFrame();
   }
 
-  /** Gives up; harmless when finished. */
+  /** Abandons the snapshot. Safe to call after it has finished. */
   cancel(): void {
     this.#finished = true;
     this.#picture.end();
@@ -71,7 +72,7 @@ export class SnapshotWriter {
     this.#events = [];
   }
 
-  /** A small piece of work; true when it was the last one. */
+  /** Does one small unit of work. Returns true if the snapshot is complete. */
   #step(): boolean {
     const record = this.#events[this.#eventsWritten];
     if (record !== undefined) {
@@ -108,7 +109,7 @@ export class SnapshotWriter {
     this.#nodesWritten += 1;
   }
 
-  /** The payload so far as one frame, the preamble before the first one. */
+  /** Returns the buffered payload as one frame. The first frame is preceded by the preamble. */
   #takeFrame(): Uint8Array {
     const payload = this.#to.written();
     const head = this.#started ? [] : preamble;
@@ -124,13 +125,13 @@ export class SnapshotWriter {
   }
 }
 
-/** The way between two directories, of which detached ones still know their parents. */
+/** Computes the move between two directories. This also works for detached ones, which keep their `parent`. */
 function moveBetween(from: TreeNode, to: TreeNode): DirectoryMove {
   const names: string[] = [];
   let left: TreeNode | undefined = from;
   let right: TreeNode | undefined = to;
   let up = 0;
-  // The usual moves, into a child and into a sibling, need no measuring of depths.
+  // Fast path: a move to a child or a sibling does not need the depths.
   if (to.parent === from || (to.parent === from.parent && from.parent !== undefined)) {
     return { up: to.parent === from ? 0 : 1, names: [to.name] };
   }

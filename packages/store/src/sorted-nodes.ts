@@ -1,30 +1,33 @@
-// The nodes of a directory in the order of their names, for directories of any size: a run at a time is sorted,
-// and the runs are merged as they are read.
+// Iterates over a directory's nodes in name order, in small steps regardless of the directory's
+// size. It sorts one run at a time, then merges the runs as they are read.
 import type { TreeNode } from './node.js';
 import { compareNames } from './path.js';
 
 type Run = { readonly nodes: readonly TreeNode[]; at: number };
 
-/** Sorted in a fraction of a millisecond. */
+/** A run of this length sorts in a fraction of a millisecond. */
 const runLength = 1_000;
 
 export class SortedNodes {
   readonly #nodes: readonly TreeNode[];
   #sorted = 0;
-  /** The run that goes on with the least name stands first; a heap. */
+  /** A min-heap of runs, ordered by each run's next name. */
   readonly #runs: Run[] = [];
 
   constructor(nodes: readonly TreeNode[]) {
     this.#nodes = nodes;
   }
 
-  /** A number: it is about to begin, and has compared names so many times. */
+  /**
+   * Returns the next node. While runs are still being sorted, returns the approximate number of
+   * comparisons made instead.
+   */
   next(): TreeNode | number | undefined {
     if (this.#sorted < this.#nodes.length) {
       const nodes = this.#nodes.slice(this.#sorted, this.#sorted + runLength);
       this.#sorted += nodes.length;
       this.#runs.push({ nodes: nodes.sort((a, b) => compareNames(a.name, b.name)), at: 0 });
-      // What is sorted is a heap.
+      // A sorted array is a valid heap.
       if (this.#sorted === this.#nodes.length) this.#runs.sort(compareRuns);
       return nodes.length * Math.ceil(Math.log2(nodes.length + 1));
     }
@@ -40,7 +43,7 @@ export class SortedNodes {
     return node;
   }
 
-  /** Puts the first run where it belongs. */
+  /** Restores the heap order after the first run has changed. */
   #sink(): void {
     const runs = this.#runs;
     for (let at = 0; ;) {

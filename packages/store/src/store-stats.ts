@@ -1,4 +1,4 @@
-// Counters of what the store was asked and how it went, as etcd reports them at /v2/stats/store.
+// Success and failure counters for each operation, as etcd reports them at /v2/stats/store.
 import type { WriteCommand } from './writes.js';
 
 export type StoreStats = {
@@ -20,7 +20,7 @@ export type StoreStats = {
   readonly watchers: number;
 };
 
-/** Everything but `watchers`, which is not counted but looked at. */
+/** All stats except `watchers`, which is a gauge read from the watch hub. */
 export type Counters = { -readonly [Name in Exclude<keyof StoreStats, 'watchers'>]: number };
 
 export function newCounters(): Counters {
@@ -43,7 +43,7 @@ export function newCounters(): Counters {
   };
 }
 
-/** The names of the counters in the order in which snapshots hold them. Append only. */
+/** The counter names in the order in which snapshots store them. Only append to this list. */
 export const counterNames = Object.keys(newCounters()) as readonly (keyof Counters)[];
 
 export function countWrite(counters: Counters, kind: WriteCommand['kind'], ok: boolean): void {

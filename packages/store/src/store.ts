@@ -1,6 +1,6 @@
-// The key tree as a state machine: commands in, events out, one index each. Everything that
-// happens follows from the commands alone; the store knows no clock, no chance and no promise.
-// Rules of the commands are in writes.ts, of watching in watch-hub.ts.
+// The v2 key tree as a deterministic state machine. Each successful command produces one event and
+// takes one index. The store uses no clock, randomness or promises. The command semantics are in
+// writes.ts, and the watch semantics in watch-hub.ts.
 import type { CommandResult } from './commands.js';
 import { contentHash } from './content-hash.js';
 import type { StoreError, StoreErrorCode } from './errors.js';
@@ -26,9 +26,9 @@ import type { Change, WriteCommand } from './writes.js';
 import { expireNode, write } from './writes.js';
 
 export type StoreOptions = {
-  /** Directories that always exist and refuse to be written themselves, such as "/0" and "/1". */
+  /** Directories that always exist and cannot be modified themselves, such as "/0" and "/1". */
   readonly namespaces?: readonly string[];
-  /** How many past events watchers can start from; 1000 unless told. */
+  /** Number of past events that a watch can start from. Defaults to 1000. */
   readonly historyMax?: number;
 };
 
@@ -37,15 +37,15 @@ export type GetOptions = { readonly recursive: boolean; readonly sorted: boolean
 export type WatchOptions = {
   readonly path: string;
   readonly recursive: boolean;
-  /** Keep going after the first event. */
+  /** Whether to keep watching after the first event. */
   readonly stream: boolean;
-  /** 0 = from the next change on; else the first index of interest. */
+  /** The first index to watch, or 0 to start with the next change. */
   readonly sinceIndex: number;
 };
 
-/** A live watch. Closing twice is harmless; a one-shot watcher closes itself after its event. */
+/** An active watch. `close` is idempotent, and a one-shot watcher closes itself after its event. */
 export interface Watcher {
-  /** The store index when the watch was set up. */
+  /** The store index when the watch was created. */
   readonly startIndex: number;
   close(): void;
 }
@@ -58,10 +58,10 @@ export type ListResult =
   | { readonly ok: true; readonly listing: Listing }
   | Refused;
 
-/** A snapshot that is being written. Pull until undefined; each call is about `maxBytes` of work. */
+/** A snapshot being written. Call `next` until it returns undefined. Each call does about `maxBytes` of work. */
 export interface SnapshotInProgress {
   next(maxBytes: number): Uint8Array | undefined;
-  /** Gives up, which allows another snapshot to begin. Harmless when finished. */
+  /** Abandons the snapshot so that another can start. Safe to call after it has finished. */
   cancel(): void;
 }
 
@@ -84,20 +84,20 @@ export class Store {
     this.#history = new EventHistory(this.#historyMax);
   }
 
-  /** Counts every successful change of the whole store. */
+  /** The store index, which every successful change increments. */
   get index(): number {
     return this.#index;
   }
 
   /**
-   * How many nodes have an expiration, with those that `tidy` has yet to come to (no expire command is needed
-   * while it is 0).
+   * Number of nodes with an expiration, including removed ones that `tidy` has not processed yet.
+   * No expire command is needed while it is 0.
    */
   get expiringNodes(): number {
     return this.#tree.expiring.size;
   }
 
-  /** Runs one command. Watchers are told before it returns; a refusal changes nothing. */
+  /** Applies one command and notifies watchers before returning. A rejected command changes nothing. */
   apply(command: WriteCommand): CommandResult {
     const outcome = write(this.#tree, this.#index + 1, command);
     const ok = outcome.kind === 'change';
@@ -108,9 +108,10 @@ export class Store {
   }
 
   /**
-   * Removes every node whose expiration is at or before `now` (epoch milliseconds, the leader's
-   * clock): one event and one index each, in order of expiration. What goes with an expired
-   * directory has no event of its own. With `limit`, another call goes on after so many.
+   * Removes every node that expires at or before `now` (epoch milliseconds on the leader's clock),
+   * in order of expiration. Each removal produces one event and takes one index. The descendants of
+   * an expired directory get no events of their own. Stops after `limit` nodes, and a later call
+   * continues from there.
    */
   expire(now: number, most = Infinity): readonly Event[] {
     const events: Event[] = [];
@@ -126,8 +127,8 @@ export class Store {
   }
 
   /**
-   * A large removal ends at once, and leaves work for later that nobody can see. This does a piece of it; true
-   * when there is none.
+   * Does one step of the cleanup that removing a large directory defers. The cleanup is invisible
+   * to clients. Returns true if none is left.
    */
   tidy(): boolean {
     return this.#tree.tidy();
@@ -151,7 +152,7 @@ export class Store {
     };
   }
 
-  /** The same in parts, for directories of any size; a file is whole at once. */
+  /** Like `get`, but lists a directory of any size incrementally. A file is returned immediately. */
   list(path: string, options: GetOptions): ListResult {
     const key = cleanPath(path);
     const node = this.#read(key);
@@ -161,12 +162,12 @@ export class Store {
   }
 
   /**
-   * Watches a path, whether it exists or not. Past events that match are delivered during the
-   * call, before it returns; later ones from within `apply`, `expire` and `restore`. A listener
-   * must not throw and must not call back into the store, other than to close watchers.
+   * Watches a path, which need not exist. Matching past events are delivered before this call
+   * returns, and later ones from within `apply`, `expire` and `restore`. A listener must not throw
+   * or call back into the store, except to close watchers.
    *
-   * `onLost` is called, and the watcher closed, when a restore skipped events that it may have
-   * wanted; without it the watcher goes on and misses them.
+   * If a restore skips events that the watcher may have wanted, the watcher is closed and `onLost`
+   * is called. Without `onLost`, the watcher stays open and misses those events.
    */
   watch(options: WatchOptions, listener: EventListener, onLost?: () => void): WatchResult {
     const startIndex = this.#index;
@@ -188,17 +189,19 @@ export class Store {
   }
 
   /**
-   * 32-hex-digit hash of index and tree: equal stores have equal hashes. History and counters are
-   * left out, since members may keep different lengths and count their own reads. It detects
-   * divergence, not attacks, and looks at everything: not for hot paths.
+   * Returns a hash of the index and the tree as 32 hex digits. Equal stores have equal hashes.
+   * History and counters are excluded, because members may keep histories of different lengths and
+   * count their own reads. The hash detects divergence but is not cryptographic. It visits every
+   * node, so keep it out of hot paths.
    */
   hash(): string {
     return contentHash(this.#tree.root, this.#index);
   }
 
   /**
-   * A consistent picture of now, written as binary chunks while later commands go on (copy on
-   * write). One at a time: throws StoreSnapshotError `E_SNAPSHOT_BUSY` while another is running.
+   * Starts a consistent, copy-on-write snapshot, which is written as binary chunks while later
+   * commands run. Throws an `E_SNAPSHOT_BUSY` `StoreSnapshotError` if another snapshot is in
+   * progress.
    */
   beginSnapshot(): SnapshotInProgress {
     if (this.#snapshot?.isOver === false) {
@@ -214,10 +217,10 @@ export class Store {
   }
 
   /**
-   * Replaces everything by what a snapshot holds; throws StoreSnapshotError `E_SNAPSHOT_DAMAGED`
-   * and changes nothing when it is not whole. The chunks may be cut differently than they were
-   * written. Live watchers stay and are told of what the restored history adds. A snapshot that
-   * is being written goes on with the old content.
+   * Replaces the store's content with a snapshot, whose chunks may be split at any position. If the
+   * snapshot is damaged, throws an `E_SNAPSHOT_DAMAGED` `StoreSnapshotError` and changes nothing.
+   * Active watchers stay open and receive the events that the restored history adds. A snapshot in
+   * progress continues with the old content.
    */
   restore(chunks: Iterable<Uint8Array>): void {
     const parts = this.restoreInParts(chunks);
@@ -226,18 +229,21 @@ export class Store {
     part.value();
   }
 
-  /** The same while the store goes on as it was: the function that comes at the end replaces everything. */
+  /**
+   * Like `restore`, but incremental. The store is unchanged until the function that the generator
+   * returns is called.
+   */
   *restoreInParts(chunks: Iterable<Uint8Array>): Generator<undefined, () => void> {
     const content = yield* readSnapshot(chunks, this.#contentOptions());
     return () => this.#adopt(content);
   }
 
-  /** Replaces everything, as a restore does, by what another program kept. */
+  /** Replaces the store's content, as `restore` does, with content imported from another program. */
   load(content: PlainContent): void {
     this.#adopt(fromPlain(content, this.#contentOptions()));
   }
 
-  /** All nodes, hidden ones too, in the form that `load` takes. */
+  /** Returns all nodes, including hidden ones, in the format that `load` accepts. */
   nodes(): Iterable<PlainNode> {
     return plainNodes(this.#tree.root);
   }
@@ -273,7 +279,7 @@ export class Store {
     for (const watcher of this.#hub.all()) this.#catchUp(watcher, seenIndex);
   }
 
-  /** Delivers the past from an index on; a one-shot watcher is closed by its event. */
+  /** Delivers past events starting at `fromIndex`. A one-shot watcher is closed by its first event. */
   #replay(watcher: HubWatcher, fromIndex: number): void {
     for (let index = fromIndex; index <= this.#history.lastIndex; index += 1) {
       const record = this.#history.at(index);

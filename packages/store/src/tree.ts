@@ -1,5 +1,5 @@
-// The tree of nodes and the only place that changes it. Open pictures are told of every change before it
-// is made; nobody else may touch a node's fields. Rules of the commands are in writes.ts.
+// The tree of nodes. Only this class may mutate nodes, because open read views must be notified
+// before every change. The command semantics are in writes.ts.
 import { TreeNode, epochAlways } from './node.js';
 import type { NodeContent } from './node.js';
 import { childKey, ownCopy, segmentsOf } from './path.js';
@@ -7,21 +7,21 @@ import { Pictures } from './pictures.js';
 import { RemovedNames } from './removed-names.js';
 import { TtlHeap } from './ttl-heap.js';
 
-/** A removed directory with more nodes is dealt with in steps of so many. */
+/** A removed directory is cleaned up in steps of this many nodes. */
 const nodesPerStep = 1_000;
-/** What open pictures may keep alive. */
+/** Maximum memory that open read views may retain. */
 const keptBytesMax = 256 * 1024 * 1024;
 
 export class Tree {
   readonly root: TreeNode;
-  /** Also has nodes that are gone, until `tidy` has come to them: see `soonest`. */
+  /** May contain removed nodes until `tidy` has processed them. See `nextToExpire`. */
   readonly expiring = new TtlHeap();
   readonly pictures = new Pictures(keptBytesMax);
   readonly #permanent = new Set<TreeNode>();
-  /** Those of removed directories that have more to do. */
+  /** Removed directories whose cleanup has not finished. */
   readonly #removed: RemovedNames[] = [];
 
-  /** `namespaces` are directories that always exist and cannot be written themselves. */
+  /** `namespaces` are directories that always exist and cannot be modified themselves. */
   constructor(namespaces: readonly string[]) {
     this.root = new TreeNode('', undefined, undefined, 0, epochAlways);
     this.#permanent.add(this.root);
@@ -38,7 +38,7 @@ export class Tree {
     return node.epoch === epochAlways && this.#permanent.has(node);
   }
 
-  /** The node at a clean path, or undefined; `explainMissing` tells why. */
+  /** Returns the node at a clean path. If there is none, `explainMissing` gives the reason. */
   find(path: string): TreeNode | undefined {
     if (path === '/') return this.root;
     let at: TreeNode | undefined = this.root;
@@ -52,7 +52,10 @@ export class Tree {
     }
   }
 
-  /** Why nothing is at `path`: a file is in the way, or this is the first missing part. */
+  /**
+   * Explains why `path` does not exist. Either an ancestor is a file (104), or `cause` is the first
+   * missing prefix (100).
+   */
   blockage(path: string): { readonly code: 100 | 104; readonly cause: string } {
     let at = this.root;
     let key = '/';
@@ -66,7 +69,7 @@ export class Tree {
     return { code: 100, cause: path };
   }
 
-  /** Makes what is missing of a directory's path; undefined when a file is in the way. */
+  /** Creates a directory and any missing ancestors. Returns undefined if a file is in the way. */
   makeDirectories(path: string, index: number): TreeNode | undefined {
     const found = this.find(path);
     if (found !== undefined) return found.children === undefined ? undefined : found;
@@ -78,12 +81,12 @@ export class Tree {
     return at;
   }
 
-  /** Adds a node that is not there yet; a value of undefined makes a directory. */
+  /** Adds a new node. An undefined `value` creates a directory. */
   add(parent: TreeNode, name: string, value: string | undefined, index: number): TreeNode {
     return this.#attach(parent, ownCopy(name), value, index, this.pictures.epoch);
   }
 
-  /** Puts in a node of a snapshot. Its name is no piece of a longer string. */
+  /** Adds a node from a snapshot. Its name needs no copy, because it is not a substring of a longer string. */
   load(parent: TreeNode, name: string, content: NodeContent): TreeNode {
     const node = this.#attach(
       parent,
@@ -96,14 +99,17 @@ export class Tree {
     return node;
   }
 
-  /** Gives a directory of a snapshot, made ahead for its children, what belongs to itself. */
+  /**
+   * Sets the indexes and expiration of a restored node, such as a directory that was created
+   * earlier for its children.
+   */
   fill(node: TreeNode, content: NodeContent): void {
     node.createdIndex = content.createdIndex;
     node.modifiedIndex = content.modifiedIndex;
     this.setExpiration(node, content.expiration);
   }
 
-  /** Turns a file into a new file, or a directory, of the same name. */
+  /** Replaces a file with a new file or directory of the same name. */
   replace(node: TreeNode, value: string | undefined, index: number): void {
     this.pictures.keepContent(node);
     node.value = value;
@@ -113,14 +119,14 @@ export class Tree {
     if (node.ttl !== undefined) this.expiring.reorder(node.ttl);
   }
 
-  /** Writes a file's value; createdIndex stays. */
+  /** Sets a file's value and keeps its `createdIndex`. */
   write(node: TreeNode, value: string, index: number): void {
     this.pictures.keepContent(node);
     node.value = value;
     node.modifiedIndex = index;
   }
 
-  /** Undefined makes the node permanent. */
+  /** An undefined `expiration` makes the node permanent. */
   setExpiration(node: TreeNode, expiration: number | undefined): void {
     if (expiration === undefined && node.ttl === undefined) return;
     this.pictures.keepContent(node);
@@ -135,7 +141,7 @@ export class Tree {
     }
   }
 
-  /** The node that expires first. */
+  /** Returns the node that expires first, skipping removed nodes. */
   soonest(): TreeNode | undefined {
     for (;;) {
       const soonest = this.expiring.top();
@@ -146,8 +152,8 @@ export class Tree {
   }
 
   /**
-   * Takes a node and all below it out of the tree. The detached nodes are never changed again.
-   * For a directory that was not empty, gives the names that vanished below it.
+   * Removes a node and its subtree. Detached nodes are never modified again. For a nonempty
+   * directory, returns the names that were below it.
    */
   detach(node: TreeNode): RemovedNames | undefined {
     this.pictures.keepRemoved(node);
@@ -162,7 +168,7 @@ export class Tree {
     return names;
   }
 
-  /** Goes on with what large removals have left to do; true when that is nothing. */
+  /** Does one step of the deferred cleanup after large removals. Returns true if none is left. */
   tidy(): boolean {
     if (this.#removed[0]?.step(nodesPerStep) === true) this.#removed.shift();
     return this.#removed.length === 0;

@@ -1,9 +1,9 @@
-// The nodes that have an expiration, soonest first: a binary heap whose entries know their slot,
-// so that any of them can be moved or removed in O(log n).
+// A binary min-heap of the nodes that have an expiration. Each entry knows its slot, so it can be
+// moved or removed in O(log n).
 //
-// The order is total and depends on content only, never on the history of the heap: members that
-// got here by log and members that got here by snapshot must expire in the same order, since each
-// expiry takes one index.
+// The order is total and depends only on content, never on the heap's history. Each expiry takes an
+// index, so members that replayed the log and members that restored a snapshot must expire nodes in
+// the same order.
 import { depthOf } from './node.js';
 import type { TreeNode } from './node.js';
 import { TtlEntry } from './node.js';
@@ -27,13 +27,13 @@ export class TtlHeap {
     return entry;
   }
 
-  /** Moves an entry to where its expiration, or its node's createdIndex, now puts it. */
+  /** Repositions an entry after its expiration or its node's `createdIndex` has changed. */
   reorder(entry: TtlEntry): void {
     this.#rise(entry);
     this.#sink(entry);
   }
 
-  /** Takes an entry out; its expiration stays readable. */
+  /** Removes an entry. Its expiration remains readable. */
   remove(entry: TtlEntry): void {
     const last = this.#entries.pop();
     if (last !== undefined && last !== entry) {
@@ -77,8 +77,9 @@ export class TtlHeap {
 }
 
 /**
- * By expiration, then createdIndex. Nodes of the same createdIndex were made by one command, so
- * they are a chain of ancestors: the upper one goes first and takes the others with it.
+ * Orders by expiration, then `createdIndex`, then depth. Nodes with the same `createdIndex` were
+ * created by one command and so lie on one path. The topmost expires first and removes the others
+ * with it.
  */
 function isBefore(left: TtlEntry, right: TtlEntry): boolean {
   if (left.expiration !== right.expiration) return left.expiration < right.expiration;

@@ -1,16 +1,13 @@
-// Strings to bytes and back, without the platform's TextEncoder, which a package free of any
-// platform does not have. The encoding is UTF-8; a lone surrogate, which UTF-8 cannot express, is
-// written as its three-byte pattern (WTF-8), so that every JavaScript string survives unchanged.
+// UTF-8 encoding without `TextEncoder`, because this package does not depend on any platform API. A
+// lone surrogate, which UTF-8 cannot represent, is written as three bytes (WTF-8), so every
+// JavaScript string survives a round trip.
 
-/** An upper bound of the bytes that `text` takes. */
+/** Returns an upper bound on the encoded size of `text` in bytes. */
 export function utf8LengthMax(text: string): number {
   return text.length * 3;
 }
 
-/**
- * Writes `text` at `offset` and gives the offset behind it. The caller made room
- * (`utf8LengthMax`).
- */
+/** Writes `text` at `offset` and returns the offset after it. `target` must have `utf8LengthMax` bytes free. */
 export function writeUtf8(text: string, target: Uint8Array, offset: number): number {
   const { length } = text;
   let at = offset;
@@ -30,7 +27,7 @@ export function writeUtf8(text: string, target: Uint8Array, offset: number): num
   return at;
 }
 
-/** Bytes `start` to `end` as a string, or undefined when they are not such an encoding. */
+/** Decodes the bytes from `start` to `end`. Returns undefined if the encoding is invalid. */
 export function readUtf8(bytes: Uint8Array, start: number, end: number): string | undefined {
   for (let at = start; at < end; at += 1) {
     if ((bytes[at] ?? 0) >= 0x80) return readMixed(bytes, start, end);
@@ -38,7 +35,7 @@ export function readUtf8(bytes: Uint8Array, start: number, end: number): string 
   return unitsToString(bytes, start, end);
 }
 
-/** Short enough for an argument list on any stack. */
+/** Small enough to pass as an argument list without overflowing the stack. */
 const unitsPerCall = 4096;
 
 function pointAt(text: string, index: number, unit: number): number {
@@ -48,7 +45,7 @@ function pointAt(text: string, index: number, unit: number): number {
   return 0x10000 + ((unit - 0xd800) << 10) + (next - 0xdc00);
 }
 
-/** Three or four bytes. */
+/** Writes a code point that takes three or four bytes. */
 function writeLong(point: number, target: Uint8Array, offset: number): number {
   let at = offset;
   if (point > 0xffff) {
@@ -87,16 +84,16 @@ function readMixed(bytes: Uint8Array, start: number, end: number): string | unde
   return unitsToString(units, 0, count);
 }
 
-/** The least code point that needs so many extra bytes; less would be an overlong form. */
+/** The smallest code point for each number of continuation bytes. Anything lower is an overlong encoding. */
 const leastPoint = [0, 0x80, 0x800, 0x10000];
 
 /**
- * One list for each short length, filled anew for each text: most keys and values are short, and a view
- * into the bytes costs more than its text.
+ * One reusable array for each short length. Most keys and values are short, and creating a subarray
+ * would cost more than decoding them.
  */
 const lists = Array.from({ length: 65 }, (_, length) => new Array<number>(length).fill(0));
 
-/** Buffers of Node make text by themselves: two kilobytes many times as fast as below. */
+/** Node's Buffer decodes latin1 natively, many times faster than the fallback for a 2 KB string. */
 type TextMaker = Uint8Array & { latin1Slice(start: number, end: number): string };
 
 function unitsToString(units: Uint8Array | Uint16Array, start: number, end: number): string {
@@ -109,7 +106,7 @@ function unitsToString(units: Uint8Array | Uint16Array, start: number, end: numb
   let text = '';
   for (let from = start; from < end; from += unitsPerCall) {
     const part = units.subarray(from, Math.min(from + unitsPerCall, end));
-    // An array-like is what apply wants; its type asks for more.
+    // `apply` accepts any array-like, but its type requires an array.
     text += String.fromCharCode.apply(null, part as ArrayLike<number> as number[]);
   }
   return text;

@@ -1,11 +1,12 @@
-// What clients and watchers get to see of nodes: plain values, cut loose from the tree.
+// Builds the `NodeView` objects that clients and watchers see. They are plain values with no
+// references into the tree.
 import type { NodeView } from './event.js';
 import type { NodeContent, TreeNode } from './node.js';
 import { childKey, compareNames, isHiddenName } from './path.js';
 
 type MutableView = { -readonly [Field in keyof NodeView]: NodeView[Field] };
 
-/** A node without its children. */
+/** Returns a view of a node without its children. */
 export function viewOf(node: NodeContent, key: string): NodeView {
   return {
     key,
@@ -18,7 +19,7 @@ export function viewOf(node: NodeContent, key: string): NodeView {
   };
 }
 
-/** The node of a delete or expire event: no value, no expiration. */
+/** Returns the node of a delete or expire event, which has no value and no expiration. */
 export function goneView(
   key: string,
   dir: boolean,
@@ -37,8 +38,8 @@ export function goneView(
 }
 
 /**
- * A node with its visible children, one level deep or the whole tree. Works without recursion,
- * because a key may have thousands of segments.
+ * Returns a view of a node with its visible children, or with all visible descendants if
+ * `recursive` is set. Avoids recursion, because a key may have thousands of segments.
  */
 export function listingOf(
   node: TreeNode,

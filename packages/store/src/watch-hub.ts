@@ -1,11 +1,11 @@
-// The live watchers, indexed by path segments, so that an event costs as much as its key is deep
-// plus the watchers that really see it. One rule decides who sees an event, live or from history.
+// Indexes active watchers by path segment, so that the cost of an event is the depth of its key
+// plus the number of matching watchers. The same rule applies to live and past events.
 //
-// The rule, for an event at key K and a watcher at P:
-//   K = P                    sees it, hidden or not;
-//   K below P                sees it if recursive and no segment of K after P starts with "_";
-//   K an ancestor of P       sees it if a directory was removed in which a node P existed.
-// Refreshes are never seen. Each watcher sees an event once.
+// An event at key K matches a watcher at path P as follows:
+//   K = P               always, even if K is hidden
+//   K is below P        if the watcher is recursive and no segment of K after P starts with "_"
+//   K is above P        if the event removed a directory that contained a node P
+// Refreshes never match. Each watcher receives an event at most once.
 import type { Event } from './event.js';
 import type { HistoryRecord } from './event-history.js';
 import type { TreeNode } from './node.js';
@@ -13,12 +13,12 @@ import { isHiddenName, segmentsOf } from './path.js';
 
 export type EventListener = (event: Event) => void;
 
-/** A watcher in the hub. `path` is clean. */
+/** A watcher registered with the hub. `path` must be clean. */
 export class HubWatcher {
   readonly path: string;
   readonly recursive: boolean;
   readonly stream: boolean;
-  /** The first index it wants to see. */
+  /** The first index to deliver. */
   sinceIndex: number;
   readonly listener: EventListener;
   readonly onLost: (() => void) | undefined;
@@ -56,7 +56,7 @@ export class WatchHub {
     return this.#count;
   }
 
-  /** How many path segments are indexed; none may be left when nobody watches. */
+  /** Number of indexed path segments. Must be 0 when there are no watchers. */
   get indexedSegments(): number {
     let count = 0;
     const open = [this.#root];
@@ -81,7 +81,7 @@ export class WatchHub {
     this.#count += 1;
   }
 
-  /** Closes a watcher, whether it is in the hub or not. */
+  /** Closes a watcher, even if it was never added to the hub. */
   close(watcher: HubWatcher): void {
     if (watcher.closed) return;
     watcher.closed = true;
@@ -92,7 +92,7 @@ export class WatchHub {
     prune(place);
   }
 
-  /** All live watchers. */
+  /** Returns all active watchers. */
   all(): readonly HubWatcher[] {
     const found: HubWatcher[] = [];
     const open = [this.#root];
@@ -104,7 +104,7 @@ export class WatchHub {
     return found;
   }
 
-  /** Tells everyone who sees it; `detached` is the directory that the event removed. */
+  /** Delivers an event to all matching watchers. `detached` is the directory that the event removed, if any. */
   notify(event: Event, detached: TreeNode | undefined): void {
     if (this.#count === 0 || event.refresh) return;
     const names = segmentsOf(event.node.key);
@@ -120,7 +120,7 @@ export class WatchHub {
     if (detached !== undefined) this.#notifyBelow(place, detached, event);
   }
 
-  /** Walks watchers and removed nodes side by side, along the paths that both have. */
+  /** Walks the watcher trie and the removed subtree together, along the paths that they share. */
   #notifyBelow(top: Place, detached: TreeNode, event: Event): void {
     const open: { readonly place: Place; readonly node: TreeNode }[] = [
       { place: top, node: detached },
@@ -151,7 +151,7 @@ export class WatchHub {
   }
 }
 
-/** The rule of this file's head for one event of the past. */
+/** Applies the matching rule from the top of this file to a past event. */
 export function sees(
   watcher: { readonly path: string; readonly recursive: boolean },
   record: HistoryRecord,
@@ -168,7 +168,7 @@ export function sees(
   return inside !== undefined && vanished.include(inside);
 }
 
-/** The part of `path` after `top` and a slash; undefined when `path` is not below `top`. */
+/** Returns `path` relative to `ancestor`, or undefined if it is not below `ancestor`. */
 function restBelow(path: string, top: string): string | undefined {
   if (path.length <= top.length || path.charCodeAt(top.length) !== 47) return undefined;
   return path.startsWith(top) ? path.slice(top.length + 1) : undefined;
@@ -178,7 +178,7 @@ function newPlace(name: string, parent: Place | undefined): Place {
   return { name, parent, children: new Map(), exact: new Set(), recursive: new Set() };
 }
 
-/** Forgets places that nobody watches at or below. */
+/** Removes trie nodes that have no watchers at or below them. */
 function prune(from: Place): void {
   let place = from;
   while (place.children.size + place.exact.size + place.recursive.size === 0) {

@@ -1,6 +1,6 @@
-// The rules of the writing commands, as etcd 2.3 has them (Documentation/api.md and what the
-// server really does). Each takes the tree and the next index and gives what happened, or a
-// refusal; a refused command leaves the tree as it was.
+// The semantics of write commands, following etcd 2.3 (Documentation/api.md and the server's actual
+// behavior). Each function takes the tree and the next index, and returns a change or a rejection.
+// A rejected command leaves the tree unchanged.
 import type { Command } from './commands.js';
 import type { StoreErrorCode } from './errors.js';
 import type { Action, Event, NodeView } from './event.js';
@@ -11,16 +11,16 @@ import type { RemovedNames } from './removed-names.js';
 import type { Tree } from './tree.js';
 import { goneView, viewOf } from './views.js';
 
-/** A command that answers one client; expiry is apart. */
+/** A command that a client sends, which is any command except `expire`. */
 export type WriteCommand = Exclude<Command, { readonly kind: 'expire' }>;
 type Of<Kind extends WriteCommand['kind']> = Extract<WriteCommand, { readonly kind: Kind }>;
 
 export type Change = {
   readonly kind: 'change';
   readonly event: Event;
-  /** The directory that left the tree, when watchers below it have to be told. */
+  /** The directory that was removed, if watchers below it must be notified. */
   readonly detached: TreeNode | undefined;
-  /** The names that vanished below it. */
+  /** The names that were below the removed directory. */
   readonly vanished: RemovedNames | undefined;
 };
 export type Refusal = {
@@ -30,7 +30,7 @@ export type Refusal = {
 };
 export type Outcome = Change | Refusal;
 
-/** Runs one command; `index` is the index that it takes if it succeeds. */
+/** Applies one command, which takes `index` if it succeeds. */
 export function write(tree: Tree, index: number, command: WriteCommand): Outcome {
   switch (command.kind) {
     case 'set':
@@ -50,12 +50,12 @@ export function write(tree: Tree, index: number, command: WriteCommand): Outcome
   }
 }
 
-/** Removes a node whose time has come; a directory goes with all below it, as one event. */
+/** Removes an expired node. A directory is removed with its whole subtree, in one event. */
 export function expireNode(tree: Tree, index: number, node: TreeNode): Change {
   return takeAway(tree, index, node, keyOf(node), 'expire');
 }
 
-/** Replaces a file or makes a new node. A refresh keeps the value and needs something there. */
+/** Replaces a file or creates a node. A refresh keeps the value, and requires the node to exist. */
 function set(tree: Tree, index: number, command: Of<'set'>): Outcome {
   const key = cleanPath(command.path);
   const node = tree.find(key);
@@ -84,8 +84,8 @@ function create(tree: Tree, index: number, command: Of<'create'>): Outcome {
 }
 
 /**
- * Changes value and expiration of a file, or the expiration of a directory. The stored directory
- * keeps its modifiedIndex although the answer shows a new one, as in etcd.
+ * Updates the value and expiration of a file, or the expiration of a directory. As in etcd, the
+ * stored directory keeps its `modifiedIndex` even though the response shows a new one.
  */
 function update(tree: Tree, index: number, command: Of<'update'>): Outcome {
   const key = cleanPath(command.path);
@@ -134,14 +134,15 @@ function compareAndDelete(tree: Tree, index: number, command: Of<'compareAndDele
   const key = cleanPath(command.path);
   const node = tree.find(key);
   if (node === undefined) return missing(tree, key);
-  // etcd names no cause for its root here, because the key below its prefix is empty.
+  // etcd reports an empty cause for its root here, because the key is empty once its prefix is
+  // stripped.
   if (node.value === undefined) return refusal(102, tree.isReadOnly(node) ? '' : key);
   const difference = differenceTo(node, command);
   if (difference !== undefined) return refusal(101, difference);
   return takeAway(tree, index, node, key, 'compareAndDelete');
 }
 
-/** Adds a node where nothing is, with the directories that it needs (same index, no event). */
+/** Creates a node and any missing parent directories. The parents share its index and get no events. */
 function make(
   tree: Tree,
   index: number,
@@ -174,7 +175,7 @@ function takeAway(
   };
 }
 
-/** What is not as wanted, value first, or undefined when all compares hold. */
+/** Describes the failed comparisons, value first. Returns undefined if all of them hold. */
 function differenceTo(
   node: TreeNode,
   wanted: { readonly prevValue: string | undefined; readonly prevIndex: number },

@@ -1,4 +1,4 @@
-// Short ways to write commands in tests.
+// Shorthand constructors for store commands in tests.
 import type { Store, WriteCommand } from '@corral/store';
 
 const permanent = { dir: false, expiration: undefined, refresh: false };
@@ -19,7 +19,7 @@ export function remove(path: string): WriteCommand {
   return { kind: 'delete', path, dir: true, recursive: true };
 }
 
-/** The whole of a snapshot that starts now. */
+/** Takes a complete snapshot of the store. */
 export function snapshotOf(store: Store, maxBytes = 100): Uint8Array[] {
   return rest(store.beginSnapshot(), maxBytes);
 }

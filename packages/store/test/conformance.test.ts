@@ -1,4 +1,5 @@
-// Tells every story in conformance/ and compares the answers; see conformance/script.ts.
+// Runs each script in conformance/ and compares the output with the recorded one. See
+// conformance/script.ts.
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

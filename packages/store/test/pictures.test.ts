@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { TreeNode, epochAlways } from '../src/node.js';
 import { Pictures } from '../src/pictures.js';
 
-/** Files of 500 characters, made before any picture. */
+/** Creates files with 500-character values that predate every read view. */
 function files(count: number): TreeNode[] {
   const root = new TreeNode('', undefined, undefined, 0, epochAlways);
   return Array.from(

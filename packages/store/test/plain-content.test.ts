@@ -1,4 +1,4 @@
-// Content of another program: nodes and events with their indexes.
+// Tests importing another program's nodes and events with their indexes.
 import { Store } from '@corral/store';
 import type { Event, PlainContent, PlainNode } from '@corral/store';
 import { describe, expect, it } from 'vitest';
@@ -8,7 +8,7 @@ function node(path: string, value: string | undefined, index: number, ends?: num
   return { path, value, createdIndex: index, modifiedIndex: index + 1, expiration: ends };
 }
 
-/** The events of a store that has taken `count` writes, from the second on. */
+/** Applies `count` writes to a store and returns all events except the first. */
 function events(count: number): readonly Event[] {
   const heard: Event[] = [];
   const store = new Store({ namespaces: ['/1'] });

@@ -214,7 +214,7 @@ describe('a damaged snapshot', () => {
     );
   });
 
-  // Frames with right checksums and wrong content, as only a broken writer makes them.
+  // Records for frames with valid checksums but invalid content, as only a buggy writer would produce.
   const head = [1, 0, 0];
   const end = (nodes: number): number[] => [5, nodes, 0];
   const file = (name: string): number[] => [4, 1, name.length, ...Buffer.from(name), 0, 0, 1, 120];

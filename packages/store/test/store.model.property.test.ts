@@ -1,6 +1,6 @@
-// Random command sequences on the store and on the naive model, step by step: same answers, same
-// events, same news for every watcher, and snapshots that hold the moment at which they began
-// however much happens while they are written.
+// Runs random command sequences against both the store and a naive model. They must return the same
+// results and deliver the same events to every watcher. Snapshots must capture the state at their
+// start, whatever happens while they are written.
 import assert from 'node:assert/strict';
 import { Store } from '@corral/store';
 import type { Event, Listing, NodeView, WriteCommand } from '@corral/store';
@@ -204,7 +204,7 @@ class Pair {
       return;
     }
     const reading = new Reading(result.listing);
-    // Some of it may have been read before it is known to be long.
+    // A caller may read part of a listing before it decides to hold it.
     reading.read(from.length % 3);
     result.listing.hold(() => assert.fail('it keeps next to nothing'));
     this.#listings.push({ reading, expected });
@@ -218,7 +218,7 @@ class Pair {
     });
   }
 
-  /** Goes on with a store that comes out of a snapshot; watchers end with the old one. */
+  /** Replaces the real store with one restored from its snapshot. Existing watchers are dropped. */
   #restart(): void {
     if (this.#snapshot !== undefined) return;
     const fresh = new Store({ namespaces: ['/0', '/1'], historyMax: 12 });
@@ -239,7 +239,7 @@ class Pair {
 
 type Shown = Omit<NodeView, 'nodes'> & { nodes: Shown[] | undefined };
 
-/** Puts the parts of a listing together. */
+/** Assembles the parts of a listing into a tree. */
 class Reading {
   top: Shown | undefined;
   readonly #listing: Listing;
@@ -249,7 +249,7 @@ class Reading {
     this.#listing = listing;
   }
 
-  /** True when it is over. */
+  /** Reads up to `parts` parts. Returns true if the listing has finished. */
   read(parts: number): boolean {
     for (let left = parts; left > 0; left -= 1) {
       const part = this.#listing.next();
@@ -268,7 +268,7 @@ class Reading {
   }
 }
 
-/** Everything that can be seen: all paths, hidden ones too, and what is left of history. */
+/** Compares all observable state: every path, including hidden ones, and the remaining history. */
 function expectSame(real: Store, model: NaiveStore): void {
   assert.equal(real.index, model.index);
   for (const key of model.nodes.keys()) {
@@ -288,7 +288,7 @@ function expectSame(real: Store, model: NaiveStore): void {
   if (watching.ok) watching.watcher.close();
 }
 
-/** One of the steps or commands, and how often it comes beside the others. */
+/** Returns an arbitrary for one kind of step or command, with its relative frequency. */
 function ofKind<Kind extends string, Fields extends object>(
   weight: number,
   kind: Kind,

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { RemovedNames } from '../src/removed-names.js';
 import { Tree } from '../src/tree.js';
 
-/** The names of a removed directory that held these paths. */
+/** Removes a directory that contains `paths` and returns its removed names. */
 function removed(paths: readonly string[]): RemovedNames | undefined {
   const tree = new Tree([]);
   for (const path of paths) tree.makeDirectories(`/top/${path}`, 1);

@@ -1,4 +1,5 @@
-// A write looks at the watchers that it concerns, and at no others. Each look at a watcher counts.
+// Checks that a write touches only the watchers that it affects, by counting property reads on
+// watchers.
 import { Store } from '@corral/store';
 import { expect, it, vi } from 'vitest';
 import type * as Hub from '../src/watch-hub.js';

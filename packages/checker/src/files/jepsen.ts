@@ -1,10 +1,11 @@
-// Histories of one register in Jepsen's form: maps of EDN with :process, :type, :f and :value, or the
-// older log lines `INFO jepsen.util - 0 :ok :read 3`. The register holds nil before the first write.
+// Reads and writes single-register histories in Jepsen's format: EDN maps with :process, :type, :f
+// and :value, or older log lines such as `INFO jepsen.util - 0 :ok :read 3`. The register is nil
+// before the first write.
 // https://github.com/jepsen-io/jepsen (history), https://github.com/edn-format/edn
 import type { Action, History, Operation, Outcome, Version } from '../history/history.js';
 import { HistoryFormatError } from './ndjson.js';
 
-/** The only key of such a history, and what it holds at first: options for `checkHistory`. */
+/** The only key of a Jepsen history, with its initial value. Pass it to `checkHistory` as `initial`. */
 export const jepsenRegister: ReadonlyMap<string, Version> = new Map([
   ['register', { value: 'nil', modifiedIndex: 0, createdIndex: 0 }],
 ]);
@@ -16,7 +17,7 @@ type Event = {
   readonly value: string;
 };
 
-/** Time is the number of the line, so that the order of lines is all that counts. */
+/** Uses line numbers as timestamps, so only the order of the lines matters. */
 export function readJepsen(lines: Iterable<string>): History {
   const operations: Operation[] = [];
   const calls = new Map<string, number>();
@@ -56,7 +57,10 @@ export function readJepsen(lines: Iterable<string>): History {
   return { operations, marks: [] };
 }
 
-/** One EDN map a line. Only reads, sets and compares by value can be said so. */
+/**
+ * Writes one EDN map per line. Only reads, sets and compare-and-swaps by value can be expressed,
+ * and other operations are skipped.
+ */
 export function* writeJepsen(history: History): Generator<string> {
   const events = history.operations.flatMap(
     ({ client, action, invokedAt, returnedAt, outcome }) => {
@@ -79,7 +83,7 @@ export function* writeJepsen(history: History): Generator<string> {
   }
 }
 
-/** Undefined for what is no request of a client: other log lines, the nemesis. */
+/** Returns undefined for lines that are not client operations, such as other log output and nemesis events. */
 function toEvent(line: string): Event | undefined {
   const log = /^\ufeff?INFO\s+jepsen\.util\s+-\s+(\d+)\s+:(\w+)\s+:(\w+)\s+(.*?)\s*$/.exec(line);
   if (log !== null) {
@@ -119,7 +123,7 @@ function fromAction(action: Action): [string, string] | undefined {
   return ['cas', `[${toEdn(action.previous.value)} ${toEdn(action.value)}]`];
 }
 
-/** Numbers and nil as they are, all else as a text. */
+/** Writes integers and nil literally, and everything else as a string. */
 function toEdn(value = 'nil'): string {
   return /^(nil|-?\d+)$/.test(value) ? value : JSON.stringify(value);
 }

@@ -1,6 +1,7 @@
-// Histories as text, one JSON object a line: a line for what the file is, two for each request (its
-// call and its end), one for each mark, by time. Stays in the queues for locks and what watchers saw belong to no
-// single request, and come last; older files have none. Times are whole nanoseconds.
+// Reads and writes histories as newline-delimited JSON. The first line is metadata. Then, in time
+// order, come two lines per operation (invocation and completion) and one per mark. Lock holds and
+// watch events belong to no single operation and come last. Older files have none. Times are
+// integer nanoseconds.
 import type {
   Action,
   Change,
@@ -13,12 +14,12 @@ import type {
   Watcher,
 } from '../history/history.js';
 
-/** What a file says about itself: seed, commit, versions, whatever the writer knows. */
+/** Arbitrary metadata about a history file, such as the seed, commit and versions. */
 export type Meta = { readonly [name: string]: string | number | boolean };
 
 export type HistoryFile = { readonly meta: Meta; readonly history: History };
 
-/** A line that is no part of a history. `line` counts from 1. */
+/** Thrown for a line that is not valid in a history file. `line` is 1-based. */
 export class HistoryFormatError extends Error {
   override readonly name = 'HistoryFormatError';
   readonly line: number;
@@ -31,7 +32,7 @@ export class HistoryFormatError extends Error {
 
 const format = 'corral-history/1';
 
-/** The lines of a file, without their ends. */
+/** Yields the lines of a history file, without line endings. */
 export function* writeHistory(history: History, meta: Meta = {}): Generator<string> {
   yield JSON.stringify({ kind: 'meta', format, ...meta });
   const events: { at: number; text: () => string }[] = [];
@@ -53,19 +54,20 @@ export function* writeHistory(history: History, meta: Meta = {}): Generator<stri
     };
     events.push({ at, text: () => toLine(at, 'mark', mark) });
   }
-  // A call comes before an end at the same time: the sort is stable, and calls were put first.
+  // At equal times, an invocation sorts before its completion, because the sort is stable and it
+  // was added first.
   for (const event of events.sort((a, b) => a.at - b.at)) yield event.text();
   yield* witnessLines(history.holds ?? [], history.watchers ?? []);
 }
 
-/** Reads the lines of a file; empty ones do not count. Throws HistoryFormatError. */
+/** Parses the lines of a history file, skipping empty ones. Throws a HistoryFormatError for an invalid line. */
 export function readHistory(lines: Iterable<string>): HistoryFile {
   const reader = new HistoryReader();
   for (const line of lines) reader.add(line);
   return reader.finish();
 }
 
-/** Reads a file line by line, for files that are too long for one string. */
+/** Parses a history file incrementally, for files that are too large for one string. */
 export class HistoryReader {
   #line = 0;
   #meta: Meta | undefined;
@@ -74,7 +76,7 @@ export class HistoryReader {
   readonly #holds: Hold[] = [];
   readonly #watchers = new Map<string, Watcher & { readonly changes: Change[] }>();
 
-  /** Throws HistoryFormatError. */
+  /** Throws a HistoryFormatError if the line is invalid. */
   add(line: string): void {
     this.#line += 1;
     // Some editors begin a file with a byte order mark.
@@ -204,7 +206,7 @@ export class HistoryReader {
       const event: unknown = JSON.parse(text);
       if (typeof event === 'object' && event !== null) return event as Event;
     } catch {
-      // told below
+      // Reported below.
     }
     return this.#fail(`not a JSON object: ${text.slice(0, 60)}`);
   }
@@ -233,7 +235,7 @@ export class HistoryReader {
 
 type Event = { readonly [name: string]: unknown };
 
-/** What "in" must hold. */
+/** The fields that "in" must contain for each kind of operation. */
 const valuesOf = {
   get: ['quorum'],
   set: ['value'],

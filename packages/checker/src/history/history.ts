@@ -1,9 +1,10 @@
-// What clients did and were told: the input of every judgement. Whoever drives clients (the
-// simulation, a workload on a live cluster, a test) records this; nothing here knows where it ran.
+// The history of client requests and responses, which is the input of every checker. Whatever
+// drives the clients records it: the simulation, a workload on a live cluster, or a test. This
+// package does not know which.
 
 /**
- * A key as a client saw it. Indexes are those of the store; 0 where the source told none, as in
- * histories of a plain register.
+ * A key's value as a client saw it. The indexes are the store's, or 0 if the source reported none,
+ * as in the history of a plain register.
  */
 export type Version = {
   readonly value: string;
@@ -11,96 +12,106 @@ export type Version = {
   readonly createdIndex: number;
 };
 
-/** What was asked of one key. A compare without `prevValue` and `prevIndex` is not one. */
+/** The operation that a client requested on one key. A compare must have a `prevValue`, a `prevIndex` or both. */
 export type Action =
-  /** Without `quorum` the answer may be old, but never older than one before it. */
+  /** Without `quorum`, the response may be stale, but never older than the client's previous response. */
   | { readonly kind: 'get'; readonly quorum: boolean }
-  /** `isPut`: by the v3 API, where a key that is there keeps its createdIndex. */
+  /** `isPut` marks a v3 Put, which preserves the createdIndex of an existing key. */
   | { readonly kind: 'set'; readonly value: string; readonly isPut?: true }
-  /** prevExist=false */
+  /** A write with prevExist=false. */
   | { readonly kind: 'create'; readonly value: string }
-  /** prevExist=true */
+  /** A write with prevExist=true. */
   | { readonly kind: 'update'; readonly value: string }
   | { readonly kind: 'compareAndSwap'; readonly value: string; readonly previous: Previous }
   | { readonly kind: 'delete' }
   | { readonly kind: 'compareAndDelete'; readonly previous: Previous };
 
-/** An index here is one that an answer in the same history told: nobody else can know it. */
+/**
+ * The precondition of a compare. `modifiedIndex` must come from a response in the same history,
+ * since a client has no other way to know it.
+ */
 export type Previous = { readonly value?: string; readonly modifiedIndex?: number };
 
-/** What the client knows when its request has ended. */
+/** The outcome of a request, as far as the client knows. */
 export type Outcome =
-  /** `node` is undefined after a removal; `previous` where the answer told it. */
+  /** `node` is undefined after a delete. `previous` is set if the response included it. */
   | {
       readonly kind: 'ok';
       readonly node: Version | undefined;
       readonly previous: Version | undefined;
-      /** X-Etcd-Index: the store's index when it answered. A removal has no other. */
+      /** X-Etcd-Index: the store's index at the time of the response. For a delete, this is the only index. */
       readonly index?: number;
     }
-  /** The store judged and changed nothing: the answer speaks of the state, as a read does. */
+  /**
+   * The store evaluated the request and rejected it without a change. Like a read, the response
+   * reveals the state.
+   */
   | {
       readonly kind: 'refused';
       readonly reason: 'not-found' | 'exists' | 'compare-failed';
-      /** X-Etcd-Index or the error's index: the store's index when it judged. */
+      /** X-Etcd-Index or the error's index: the store's index when it evaluated the request. */
       readonly index: number | undefined;
     }
-  /** Proven to have changed nothing, and tells nothing of the state: refused before it was taken. */
+  /**
+   * The request was rejected before the store evaluated it. It is known to have had no effect, and
+   * reveals nothing about the state.
+   */
   | { readonly kind: 'not-taken' }
-  /** A time-out or a lost connection: it may have happened, may happen yet, or never. */
+  /** After a timeout or a lost connection, the request may have taken effect, may still do so, or may never. */
   | { readonly kind: 'unknown' };
 
 /**
- * One request. A client has one at a time. After an unknown outcome it goes on as a new client, and
- * also when it had to connect anew: plain reads are judged per client and member.
+ * One request. Each client has at most one request in flight. After an unknown outcome or a
+ * reconnect, it continues under a new client ID, because non-quorum reads are checked per client
+ * and member.
  */
 export type Operation = {
   readonly client: number;
-  /** The member that was asked, for those who read the history. */
+  /** The member that received the request. For display only. */
   readonly node?: string;
   readonly key: string;
   readonly action: Action;
-  /** Milliseconds of one monotonic clock, fractions allowed. */
+  /** In milliseconds on a single monotonic clock. May be fractional. */
   readonly invokedAt: number;
-  /** Undefined when no answer came. */
+  /** Undefined if no response arrived. */
   readonly returnedAt: number | undefined;
   readonly outcome: Outcome;
 };
 
-/** Something that happened to the cluster meanwhile: a fault, its end, an election. */
+/** A cluster event during the run, such as a fault, its healing, or an election. It starts at the time `at`. */
 export type Mark = {
   readonly at: number;
-  /** Undefined for what is over at once. */
+  /** The end time. Undefined for an instantaneous event. */
   readonly until?: number;
   readonly kind: 'fault' | 'election' | 'membership' | 'note';
   readonly text: string;
 };
 
 /**
- * One stay in the queue for a lock of the v3 API: a key of its own, which goes with a lease. The oldest key holds
- * the lock, and only as long as it is there a guarded write of its client is accepted.
+ * One client's entry in the queue of a v3 lock: its own key, attached to a lease. The oldest key
+ * holds the lock, and the client's guarded writes only succeed while that key exists.
  */
 export type Hold = {
   readonly client: number;
-  /** All keys below it stand in the queue. */
+  /** The lock's name. All keys with this prefix are in its queue. */
   readonly lock: string;
   /** The revision that created the key. */
   readonly createRevision: number;
-  /** Milliseconds that the lease lives without a renewal, as the store granted them. */
+  /** The lease's TTL in milliseconds, as granted by the store. */
   readonly ttl: number;
-  /** The revision at which the client read that its key is the oldest; undefined when it never did. */
+  /** The revision at which the client saw that its key was the oldest. Undefined if it never acquired the lock. */
   readonly heldFrom?: number;
   /** The revision of the last guarded write that was accepted. */
   readonly lastWrite?: number;
-  /** A revision at which the key was gone, given back or not. */
+  /** A revision at which the key no longer existed, whether it was released or not. */
   readonly goneFrom?: number;
-  /** When the last renewal that was granted had been asked for. */
+  /** When the last successful lease renewal was sent. */
   readonly renewedAt: number;
-  /** When the last attempt to renew had ended, whatever came of it. */
+  /** When the last renewal attempt ended, successfully or not. */
   readonly leftAt: number;
-  /** When the last question was asked whose answer proves that the key was there. */
+  /** When the last request was sent whose response proves that the key still existed. */
   readonly seenAt: number;
-  /** When the client was told that the key is gone, where it had not given it back. */
+  /** When the client learned that the key was gone, if it had not released the key itself. */
   readonly goneAt?: number;
 };
 
@@ -108,24 +119,28 @@ export type Hold = {
 export type Change = {
   readonly index: number;
   readonly key: string;
-  /** Undefined: removed, or expired. */
+  /** Undefined if the key was deleted or expired. */
   readonly value: string | undefined;
 };
 
 export type Watcher = {
   readonly name: string;
-  /** The key that was watched, and all below it when `recursive`. */
+  /** The watched key. If `recursive` is set, the watch includes all keys below it. */
   readonly key: string;
   readonly recursive: boolean;
-  /** In the order in which they came, over all reconnections. */
+  /** The changes in the order received, across all reconnections. */
   readonly changes: readonly Change[];
-  /** First index that it asked for; else that of its first change. */
+  /** The first index that the watcher requested. Defaults to the index of its first change. */
   readonly from?: number;
-  /** It had seen all up to here when it ended; else up to its last change. */
+  /**
+   * The index up to which the watcher had seen every change when it stopped. Defaults to the index
+   * of its last change.
+   */
   readonly until?: number;
   /**
-   * Times at which it was told that its index is gone from the history (error 401): it had seen all
-   * up to `after`, and went on at `next`. With the v3 API it then reads that revision: `isKept` when it is there.
+   * Each time the watcher was told that its index had been cleared from the event history (error
+   * 401). It had seen everything up to `after`, and resumed at `next`. A v3 watcher then reads the
+   * missing revision, and `isKept` is true if that still exists.
    */
   readonly cleared?: readonly Cleared[];
 };

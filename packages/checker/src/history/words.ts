@@ -1,12 +1,12 @@
-// Operations and versions in words, for reasons and pictures.
+// Formats operations and versions for violation messages and the HTML timeline.
 import type { Action, Operation, Outcome, Previous, Version } from './history.js';
 
-/** `client 3 set "b" and got index 9` */
+/** Returns a description such as `client 3 set "b" and got index 9`. */
 export function describe(operation: Operation): string {
   return `client ${operation.client} ${describeAction(operation)} and ${describeOutcome(operation)}`;
 }
 
-/** What was asked, in the past tense: `set "b"`. */
+/** Describes the request in the past tense, such as `set "b"`. */
 export function describeAction({ action }: Operation): string {
   switch (action.kind) {
     case 'get':
@@ -29,7 +29,7 @@ export function describeAction({ action }: Operation): string {
   }
 }
 
-/** What the client heard: `got "b" (index 9)`. */
+/** Describes the response, such as `got "b" (index 9)`. */
 export function describeOutcome(operation: Operation): string {
   const { action, outcome } = operation;
   switch (outcome.kind) {
@@ -52,20 +52,20 @@ export function describeOutcome(operation: Operation): string {
   }
 }
 
-/** `"b" (index 9)` or `absent`. */
+/** Returns a description such as `"b" (index 9)` or `absent`. */
 export function describeVersion(version: Version | undefined): string {
   if (version === undefined) return 'absent';
   const index = version.modifiedIndex === 0 ? '' : ` (index ${version.modifiedIndex})`;
   return `${quote(version.value)}${index}`;
 }
 
-/** The index that a write was told for itself; 0 for none. */
+/** The index that a successful write's response reported for that write, or 0 if there is none. */
 export function madeIndex({ action, outcome }: Operation): number {
   if (action.kind === 'get' || outcome.kind !== 'ok') return 0;
   return (outcome.node?.modifiedIndex ?? 0) || (outcome.index ?? 0);
 }
 
-/** The newest index that the answer proves to exist; 0 for none. */
+/** The highest index that the response proves to exist, or 0 if there is none. */
 export function toldIndex({ outcome }: Operation): number {
   if (outcome.kind === 'refused') return outcome.index ?? 0;
   if (outcome.kind !== 'ok') return 0;
@@ -87,12 +87,12 @@ function describePrevious(previous: Previous): string {
   return parts.join(' at ');
 }
 
-/** A value on one line, and not a long one. */
+/** Quotes a value on one line, truncated to 40 characters. */
 function quote(value: string): string {
   return JSON.stringify(value.length > 40 ? `${value.slice(0, 37)}...` : value);
 }
 
-/** A few words for a bar: `set "b" · 9`, `read · absent`. The number is the index. */
+/** A short label for a timeline bar, such as `set "b" · 9` or `read · absent`. The number is the index. */
 export function labelOf({ action, outcome }: Operation): string {
   return `${shortAction(action)} · ${shortOutcome(action, outcome)}`;
 }
@@ -139,7 +139,7 @@ function short(value: string): string {
   return JSON.stringify(value.length > 14 ? `${value.slice(0, 12)}…` : value);
 }
 
-/** The key after `operation`, when it was `before`. */
+/** Returns the key's version after `operation`, given its version `before`. */
 export function versionAfter(
   { action, outcome }: Operation,
   before: Version | undefined,

@@ -1,11 +1,12 @@
-// What became of acknowledged writes: which of them the final state contradicts, how long there were
-// none, and which changes they prove to watchers.
+// Analyzes acknowledged writes: which ones the final state contradicts, how long no write
+// succeeded, and which changes watchers must have seen.
 import type { Change, History, Mark, Operation, Version } from './history.js';
 import { madeIndex } from './words.js';
 
 /**
- * Acknowledged writes that `final`, the state after the run, contradicts: it is older than they are,
- * or lacks a key that nobody can have removed. A missing key is one that is not there.
+ * Returns the acknowledged writes that are missing from `final`, the state after the run. A write
+ * is lost if the key's final version is older, or if the key is absent although no delete can have
+ * removed it. A key that is not in `final` counts as absent.
  */
 export function lostWrites(
   history: History,
@@ -38,11 +39,11 @@ export type WriteGap = {
   readonly from: number;
   readonly to: number;
   readonly milliseconds: number;
-  /** The last fault that began before the gap ended and was not over when it began. */
+  /** The most recent fault that overlaps the gap. */
   readonly fault: Mark | undefined;
 };
 
-/** The times without an acknowledged write while somebody wanted one, the longest first. */
+/** Returns the periods in which clients attempted writes but none was acknowledged, longest first. */
 export function writeGaps(history: History, count = 10): readonly WriteGap[] {
   const tries = history.operations
     .filter(({ action }) => action.kind !== 'get')
@@ -51,7 +52,8 @@ export function writeGaps(history: History, count = 10): readonly WriteGap[] {
     })
     .sort((a, b) => b.to - a.to);
   const gaps: { from: number; to: number }[] = [];
-  // From the end back: `earliestInvocation` is the first call of all that came to an end later.
+  // Walk backward in time. `earliestInvocation` is the earliest invocation among the attempts that
+  // returned later.
   let wanted = Infinity;
   let to: number | undefined = tries[0]?.to;
   for (const attempt of tries) {
@@ -63,7 +65,7 @@ export function writeGaps(history: History, count = 10): readonly WriteGap[] {
     wanted = Math.min(wanted, attempt.from);
   }
   if (to !== undefined && wanted < Infinity) gaps.push({ from: wanted, to });
-  // Only the longest get a fault: finding it takes a pass over all marks.
+  // Look up the fault only for the longest gaps, because each lookup scans all marks.
   return gaps
     .map((gap) => ({ ...gap, milliseconds: gap.to - gap.from }))
     .sort((a, b) => b.milliseconds - a.milliseconds)
@@ -78,7 +80,7 @@ function faultOf(marks: readonly Mark[], from: number, to: number): Mark | undef
   return during.sort((a, b) => b.at - a.at)[0];
 }
 
-/** What acknowledged writes prove: a watcher of the key must have seen these. */
+/** Returns the changes made by acknowledged writes. A watcher of the key must have seen each of them. */
 export function changesOf(history: History): readonly Change[] {
   return history.operations.flatMap((operation) => {
     const index = madeIndex(operation);

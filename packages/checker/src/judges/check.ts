@@ -1,4 +1,5 @@
-// The verdict on a whole history: key by key, then the order of indexes over all keys.
+// Checks a whole history for linearizability, both key by key and for the order of indexes across
+// all keys.
 import type { History, Operation, Version } from '../history/history.js';
 import { versionAfter } from '../history/words.js';
 import { compile, type Committed, type CompileOptions, type Contradiction } from './compile.js';
@@ -9,13 +10,14 @@ import { search } from './search.js';
 
 export type CheckOptions = {
   /**
-   * What the members' logs say after the run of a write without an answer: the index that it made,
-   * `never` when it is in no log or changed nothing, undefined when the logs do not tell.
+   * Resolves a write with an unknown outcome from the members' logs after the run. Returns the
+   * index that it wrote, `never` if it is in no log or changed nothing, or undefined if the logs do
+   * not tell.
    */
   readonly committed?: Committed;
-  /** Keys that were there before the first operation; all others were not. */
+  /** The keys that existed before the first operation. All other keys start out absent. */
   readonly initial?: ReadonlyMap<string, Version>;
-  /** Gives up after this many steps of the search on one key. Default: 20,000,000. */
+  /** The maximum number of search steps per key before the check gives up. Default: 20,000,000. */
   readonly stepsMax?: number;
 };
 
@@ -25,31 +27,31 @@ export type Linearizable = {
   readonly kind: 'linearizable';
   readonly operations: number;
   readonly keys: number;
-  /** Writes whose outcome nobody knows. */
+  /** The number of writes with an unknown outcome. */
   readonly open: number;
-  /** Steps of the search. */
+  /** The total number of search steps. */
   readonly steps: number;
 };
 
 export type Violation = {
   readonly kind: 'violation';
   readonly key: string;
-  /** One sentence. */
+  /** A one-sentence explanation. */
   readonly reason: string;
-  /** The smallest part of the history that contradicts itself, by the time of the calls. */
+  /** The smallest self-contradictory subset of the history, in invocation order. */
   readonly operations: readonly Operation[];
-  /** The one of them that had to happen and could not. */
+  /** The operation in `operations` that must have taken effect, but cannot be linearized. */
   readonly impossible: Operation;
-  /** The longest order on this key that explains its answers, up to where nothing fits any more. */
+  /** The longest valid linearization of this key's operations, up to the point where no operation fits. */
   readonly order: readonly Operation[];
-  /** The key after `order`; undefined: absent. */
+  /** The key's version after `order`, or undefined if the key is absent. */
   readonly before: Version | undefined;
 };
 
-/** The search gave up: a run that proves nothing, and counts as failed. */
+/** The search hit its step limit. The run proves nothing, and counts as failed. */
 export type Undecided = { readonly kind: 'unknown'; readonly key: string; readonly steps: number };
 
-/** Whether there is one order of the operations, true to real time, that explains every answer. */
+/** Checks whether some total order of the operations respects real time and explains every response. */
 export function checkHistory(history: History, options: CheckOptions = {}): Verdict {
   const { operations } = history;
   const outOfOrder = findOutOfOrder(operations);
@@ -77,7 +79,7 @@ export function checkHistory(history: History, options: CheckOptions = {}): Verd
   return { kind: 'linearizable', operations: operations.length, keys: keys.size, open, steps };
 }
 
-/** The steps that it took, or what is wrong. */
+/** Returns the number of search steps if the key is linearizable, and otherwise the verdict. */
 function checkKey(
   key: string,
   operations: readonly Operation[],
@@ -105,7 +107,7 @@ function checkKey(
   return found.steps;
 }
 
-/** The order of all others shows where the impossible operation stands. */
+/** Linearizes all other operations, to show the state of the key at the point of the impossible one. */
 function contradiction(
   { reason, operations: part }: Contradiction,
   operations: readonly Operation[],
@@ -140,7 +142,7 @@ function violation(
   return { kind: 'violation', key, reason, operations, impossible, order: [], before: undefined };
 }
 
-/** The operations on each key, by the time of their call. */
+/** Groups the operations by key, each group in invocation order. */
 function byKey(operations: readonly Operation[]): Map<string, Operation[]> {
   const keys = new Map<string, Operation[]>();
   let last = -Infinity;

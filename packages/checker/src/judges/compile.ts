@@ -1,47 +1,54 @@
-// From the operations on one key to what the search needs: steps, the versions that were seen, and
-// which write made each of them. Indexes settle most of the order here, before any search.
+// Compiles the operations on one key into the input of the linearizability search: the steps, the
+// observed versions, and the write that created each version. The store's indexes fix most of the
+// order here, before any search.
 import type { Action, Operation, Outcome, Version } from '../history/history.js';
 import { Step, type Alike, type Seen } from './step.js';
 import { groupAlike, placeByValue } from './unplaced.js';
 
-/** What the members' logs say of a write after the run: its index, or that it will never happen. */
+/**
+ * Looks up a write in the members' logs after the run. Returns its index, 'never' if it will never
+ * take effect, or undefined if the logs do not tell.
+ */
 export type Committed = (operation: Operation) => number | 'never' | undefined;
 
 export type CompileOptions = {
   readonly committed?: Committed | undefined;
-  /** The key before the first operation. */
+  /** The key's version before the first operation. */
   readonly initial?: Version | undefined;
-  /** Only these are judged. Of all others, reads are left out and writes may come at any time. */
+  /**
+   * If set, only these operations are checked. Of the others, reads are ignored and writes may take
+   * effect at any time.
+   */
   readonly judged?: ReadonlySet<Operation> | undefined;
   /**
-   * `operations` are a part of those on the key: the rest may have made any version that is named,
-   * so only indexes are judged.
+   * True if `operations` is only a subset of those on the key. The omitted ones may have written
+   * any observed version, so only indexes are checked.
    */
   readonly part?: boolean | undefined;
 };
 
-/** What the search works on. */
+/** The input of the search. */
 export type Problem = {
   readonly kind: 'problem';
-  /** Steps that have an end, by the time of their call. */
+  /** The steps of completed operations, in invocation order. */
   readonly steps: readonly Step[];
-  /** By index. */
+  /** The observed versions, sorted by index. */
   readonly seen: readonly Seen[];
-  /** Writes with an end and without an index of their own. */
+  /** Whether any completed write has an unknown index. */
   readonly loose: boolean;
-  /** Writes without an end whose index is not known: they may happen at any time, or never. */
+  /** Writes with an unknown outcome and an unknown index. They may take effect at any time, or never. */
   readonly open: readonly Alike[];
   readonly initial: Version | undefined;
 };
 
-/** Operations that contradict each other whatever the order. */
+/** Operations that contradict each other in every order. */
 export type Contradiction = {
   readonly kind: 'contradiction';
   readonly reason: string;
   readonly operations: readonly Operation[];
 };
 
-/** `operations` are those on one key, by the time of their call. */
+/** `operations` must be the operations on one key, in invocation order. */
 export function compile(
   operations: readonly Operation[],
   options: CompileOptions = {},
@@ -55,7 +62,6 @@ class Compiler {
   readonly #options: CompileOptions;
   readonly #seen = new Map<number, Seen>();
   readonly #steps: Step[] = [];
-  /** Writes whose index is not known. */
   readonly #unplaced: Step[] = [];
   #contradiction: Contradiction | undefined;
 
@@ -75,7 +81,7 @@ class Compiler {
     }
     const isRead = action.kind === 'get' || outcome.kind === 'refused';
     if (isRead && given) return;
-    // What a plain read lacked, `plain-reads.ts` judges.
+    // A non-quorum read that returned no version is checked in `non-quorum-reads.ts` instead.
     const hasIndex = outcome.kind === 'ok' && (outcome.node?.modifiedIndex ?? 0) > 0;
     if (action.kind === 'get' && !action.quorum && !hasIndex) return;
     const step = new Step(operation, operation.invokedAt, operation.returnedAt ?? Number.MAX_VALUE);
@@ -130,7 +136,7 @@ class Compiler {
     if (quorum) step.judgedAt = outcome.index ?? 0;
   }
 
-  /** True when the step needs no place of its own. */
+  /** Returns true if the write is only assumed, and so needs no step in the search. */
   #askWrite(step: Step, action: Write, outcome: Answer, given: boolean): boolean {
     const { node, previous } = outcome;
     setEffect(step, action);
@@ -172,7 +178,7 @@ class Compiler {
     step.index = previous.modifiedIndex;
   }
 
-  /** `step` made the version with `index`. */
+  /** Records that `step` wrote the version with this `index`. */
   #make(step: Step, index: number, createdIndex: number, given: boolean): void {
     const created = createdIndex === 0 && step.effect === 'renew' ? index : createdIndex;
     const removed = step.effect === 'remove';
@@ -209,7 +215,7 @@ class Compiler {
     const known = this.#seen.get(index);
     const before = this.#options.initial?.modifiedIndex ?? 0;
     if (createdIndex > before && createdIndex !== index && !this.#seen.has(createdIndex)) {
-      // The life of the key began with a write that perhaps nobody else saw.
+      // The createdIndex implies a creating write, which no other response may have shown.
       this.#seen.set(createdIndex, newSeen(createdIndex, createdIndex, undefined, witness));
     }
     if (known !== undefined) {
@@ -307,7 +313,7 @@ function setEffect(step: Step, action: Write): void {
   } else step.effect = 'remove';
 }
 
-/** What the key must be for `action` to succeed. */
+/** Records the state that the key must have for `action` to succeed. */
 function askAction(step: Step, action: Write): void {
   if (action.kind === 'set') return;
   step.presence = action.kind === 'create' ? 'absent' : 'present';
@@ -328,7 +334,7 @@ function number(steps: Step[]): Step[] {
   return steps;
 }
 
-/** A problem in which only the order of indexes counts. */
+/** Builds a problem that checks only the order of indexes. */
 function partOf(all: readonly Step[], seen: Seen[]): Problem {
   const steps = all.filter((step) =>
     step.effect === 'none' ? step.index + step.judgedAt + step.reached > 0 : step.placed,

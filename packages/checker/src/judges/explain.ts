@@ -1,6 +1,6 @@
-// Why a history is impossible, for a person: the fewest operations that contradict each other, and a
-// sentence about them. The rest of the history stays in the background: what others wrote may have
-// been written at any time, and what they read does not count.
+// Explains a violation with a minimal set of contradicting operations and a one-sentence reason.
+// The rest of the history is only background: its writes may take effect at any time, and its reads
+// are ignored.
 import type { Operation, Version } from '../history/history.js';
 import { describe, describeVersion, madeIndex, toldIndex } from '../history/words.js';
 import { compile, type CompileOptions, type Problem } from './compile.js';
@@ -9,13 +9,13 @@ import type { State } from './step.js';
 
 export type Explanation = {
   readonly reason: string;
-  /** The smallest part that was found, by the time of the calls. */
+  /** The smallest contradicting subset found, in invocation order. */
   readonly operations: readonly Operation[];
-  /** The one of them that had to happen and could not. */
+  /** The operation in `operations` that must have taken effect, but cannot be linearized. */
   readonly impossible: Operation;
 };
 
-/** Explains why `result`, the search over all operations on a key, found no order. */
+/** Explains why the search over all operations on a key, whose outcome is `result`, found no valid order. */
 export function explain(
   operations: readonly Operation[],
   found: Found,
@@ -25,7 +25,7 @@ export function explain(
   const done = new Set(order);
   const last = found.stuck.end;
   const index = found.stuck.index + found.stuck.reached;
-  // The write that the stuck one saw counts, though it was called later.
+  // Include the write that the blocked operation observed, even if it was invoked later.
   const isSeen = (operation: Operation): boolean => index > 0 && madeIndex(operation) === index;
   const called = operations.filter((operation) => {
     return operation.invokedAt <= last || isSeen(operation);
@@ -40,7 +40,8 @@ export function explain(
   }
   const byWhole = (part: readonly Operation[]): Problem | undefined =>
     asProblem(compile(called, { ...options, judged: new Set(part) }));
-  // An answer that came later may need what was called later.
+  // Exclude operations that returned later, because their responses may depend on operations
+  // invoked later.
   const all = called.filter((operation) => {
     const { outcome, returnedAt = last } = operation;
     return outcome.kind === 'unknown' || returnedAt <= last || isSeen(operation);
@@ -50,7 +51,7 @@ export function explain(
 
 type Make = (part: readonly Operation[]) => Problem | undefined;
 
-/** Leaves out halves, quarters and so on while the rest stays impossible (Zeller's ddmin). */
+/** Removes halves, then quarters and so on, as long as the rest is still not linearizable (Zeller's ddmin). */
 function smallest(operations: readonly Operation[], make: Make): readonly Operation[] {
   let left = operations;
   for (let size = Math.ceil(left.length / 2); size >= 1;) {
@@ -66,7 +67,7 @@ function smallest(operations: readonly Operation[], make: Make): readonly Operat
   return left;
 }
 
-/** A search that gives up proves nothing, so its part counts as possible. */
+/** A search that gives up proves nothing, so its subset counts as linearizable. */
 function isPossible(problem: Problem | undefined): boolean {
   return problem !== undefined && search(problem, 100_000).kind !== 'none';
 }
@@ -103,7 +104,7 @@ function sentence(operations: readonly Operation[], impossible: Operation, state
   return `${describe(impossible)}, but the key was ${describeVersion(versionOf(state))} at that point`;
 }
 
-/** `stale` began when `earlier` had ended, and was told less. */
+/** Describes `stale`, which was invoked after `earlier` returned, but reported a lower index. */
 export function tooOld(late: Operation, known: Operation): string {
   const gap = (late.invokedAt - (known.returnedAt ?? 0)).toFixed(1);
   const place = known.key === late.key ? '' : ` on ${known.key}`;
@@ -114,7 +115,7 @@ export function tooOld(late: Operation, known: Operation): string {
   return `${describe(late)}, ${gap} ms after ${describe(known)}${place}${store}`;
 }
 
-/** The key in `state`, for those who read it. */
+/** Converts a search state to a `Version` for display. */
 export function versionOf(state: State): Version | undefined {
   if (!state.present) return undefined;
   const { value = '?', index, createdIndex } = state;

@@ -1,11 +1,12 @@
-// The order of indexes over all keys: the store counts every change, so what begins after something
-// has ended cannot be told a smaller index. One pass, and no search.
+// Checks the order of indexes across all keys. The store's index grows with every change, so an
+// operation invoked after another has returned cannot report a lower index. This takes one pass and
+// no search.
 import type { Operation } from '../history/history.js';
 import { toldIndex } from '../history/words.js';
 
 export type OutOfOrder = { readonly known: Operation; readonly late: Operation };
 
-/** The first operation that was told less than was known before it began. */
+/** Finds the first operation that reported an older index than an operation that returned before it was invoked. */
 export function findOutOfOrder(operations: readonly Operation[]): OutOfOrder | undefined {
   const byCall = sortBy(operations, (operation) => operation.invokedAt);
   const byEnd = sortBy(operations, endOf);
@@ -29,7 +30,7 @@ export function findOutOfOrder(operations: readonly Operation[]): OutOfOrder | u
   return undefined;
 }
 
-/** The store's index when it did what `operation` asked; 0 when that is not known. */
+/** The store's index when it evaluated `operation`, or 0 if that is unknown. */
 function judgedAt(operation: Operation): number {
   const { action, outcome } = operation;
   if (action.kind === 'get' && !action.quorum) return 0;
@@ -45,7 +46,10 @@ function endOf(operation: Operation): number {
   return operation.returnedAt ?? Infinity;
 }
 
-/** Recorders write in one of the two orders, so one of them costs a look only. */
+/**
+ * Skips sorting if the input is already sorted. Recorders emit operations in either invocation or
+ * return order, so one of the two sorts is only a scan.
+ */
 function sortBy(
   operations: readonly Operation[],
   time: (operation: Operation) => number,

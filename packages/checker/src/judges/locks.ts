@@ -1,6 +1,7 @@
-// Locks by lease, judged by what the store promises. Two clients may both believe for a while that they hold a
-// lock: a clock tells nobody that its lease has ended elsewhere. The order of revisions decides, by which the store
-// accepts or refuses guarded writes.
+// Checks lease-based locks against the store's guarantees. Two clients may briefly both believe
+// that they hold a lock, because a client's clock cannot tell it that its lease has expired on the
+// server. What counts is the order of revisions, by which the store accepts or rejects guarded
+// writes.
 import type { History, Hold, Mark } from '../history/history.js';
 
 export type LockVerdict =
@@ -9,17 +10,17 @@ export type LockVerdict =
       readonly kind: 'violation';
       readonly lock: string;
       readonly client: number;
-      /** One sentence. */
+      /** A one-sentence explanation. */
       readonly reason: string;
     };
 
 /**
- * For an election, and for the member that looks for leases that have ended. It is generous: others may use the
- * machine, too.
+ * How long a lease may outlive its TTL, to allow for an election and for the member's check for
+ * expired leases. It is generous, because the machine may be shared.
  */
 const graceMs = 10_000;
 
-/** `marks` tell when the cluster was whole: only then a lease has to end in time. */
+/** `marks` show when the cluster was healthy. A lease only has to expire on time during those periods. */
 export function checkLocks({ holds = [], marks }: Pick<History, 'holds' | 'marks'>): LockVerdict {
   const locks = new Map<string, Hold[]>();
   for (const hold of holds) {
@@ -37,7 +38,7 @@ export function checkLocks({ holds = [], marks }: Pick<History, 'holds' | 'marks
   return { kind: 'exclusive', locks: locks.size, holds: held.length };
 }
 
-/** The store accepts nothing from a client whose key was older than that of the one who holds the lock now. */
+/** Once a client holds the lock, the store must accept no guarded write from a client with an older key. */
 function judgeQueue(queue: readonly Hold[]): LockVerdict | undefined {
   let former: Hold | undefined;
   for (const hold of [...queue].sort((a, b) => a.createRevision - b.createRevision)) {
@@ -68,7 +69,10 @@ function judgeAlone(hold: Hold, marks: readonly Mark[]): string | undefined {
   return `stopped renewing its lease, but its lock key still existed ${Math.round(late)} ms after the lease should have expired`;
 }
 
-/** The latest moment from `from` to `to` at which something happened to the cluster. */
+/**
+ * Returns the last time between `from` and `to` at which a cluster event was in progress, or `from`
+ * if there was none.
+ */
 function calmSince(from: number, to: number, marks: readonly Mark[]): number {
   return marks.reduce((since, { at, until = at }) => {
     return at > to ? since : Math.max(since, Math.min(until, to));

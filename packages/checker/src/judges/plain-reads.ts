@@ -1,12 +1,16 @@
-// Reads without quorum: a member answers from its own store, which may be behind but never goes back.
-// So the answer must be a state that the key had, and not one that was over at an index that the same
-// client had been told by the same member. That it was not read too early is for `search.ts`.
+// Checks non-quorum reads. A member serves them from its local store, which may lag but never goes
+// backward. So the response must be a state that the key really had, and that was not already
+// overwritten at an index that the same member reported to the same client. `search.ts` checks that
+// the read did not return a future state.
 import type { Operation } from '../history/history.js';
 import { describe, toldIndex } from '../history/words.js';
 import type { Problem } from './compile.js';
 import type { Seen, Step } from './step.js';
 
-/** What each plain read may not be older than: the newest index that its member had told its client. */
+/**
+ * Returns the lower bound for each non-quorum read: the highest index that its member had already
+ * reported to its client.
+ */
 export function floorsOf(operations: readonly Operation[]): ReadonlyMap<Operation, number> {
   const floors = new Map<Operation, number>();
   if (!operations.some(isPlainRead)) return floors;
@@ -20,7 +24,10 @@ export function floorsOf(operations: readonly Operation[]): ReadonlyMap<Operatio
   return floors;
 }
 
-/** The reason why `read` cannot be, or undefined. `problem` is that of its key. */
+/**
+ * Returns the reason why `read` is impossible, or undefined if it is valid. `problem` is the
+ * compiled problem for its key.
+ */
 export function judgePlainRead(
   read: Operation,
   floor: number,
@@ -43,7 +50,10 @@ export function judgePlainRead(
   );
 }
 
-/** A member that has come to index `told`, `isExact` or further, shows no such key. */
+/**
+ * Checks a read that found no key, on a member at `memberIndex`. Unless `isExact`, the member may
+ * have been further ahead.
+ */
 function judgeAbsence(
   read: Operation,
   told: number,
@@ -53,7 +63,7 @@ function judgeAbsence(
   const newest = seen[countUpTo(seen, told) - 1];
   if (newest === undefined || newest.removed) return undefined;
   if (!exactly && seen.some((version) => version.index > told && version.removed)) return undefined;
-  // A removal whose index nobody told may have come behind it.
+  // A delete with an unknown index may have come after that write.
   const setAt = newest.maker?.call ?? -Infinity;
   const isGone = ({ effect, placed, end }: Step): boolean =>
     effect === 'remove' && !placed && end >= setAt;
@@ -64,7 +74,10 @@ function judgeAbsence(
   );
 }
 
-/** How many versions have at most `index`. A binary search, because it runs for every plain read. */
+/**
+ * Counts the versions whose index is at most `index`. It uses binary search, because it runs for
+ * every non-quorum read.
+ */
 function countUpTo(seen: readonly Seen[], index: number): number {
   let [low, high] = [0, seen.length];
   while (low < high) {

@@ -1,25 +1,29 @@
-// Looks for an order of the steps that explains every answer: the search of Wing and Gong with the
-// memo of Lowe ("Testing for linearizability", 2017), and two things that v2 answers allow:
+// Searches for an order of the steps that explains every response. This is the Wing and Gong
+// algorithm with Lowe's memoization ("Testing for linearizability", 2017), plus two shortcuts that
+// v2 responses allow:
 //
-// - A read that is legal now is taken now, as it changes nothing: there is no choice in it.
-// - Versions come in the order of their indexes, so a write whose index is known fits at one place.
+// - A read that is valid now is taken immediately, because it changes nothing.
+// - Versions occur in index order, so a write with a known index has only one position.
 //
-// What is left to choose are writes without an index. One that may never have happened is tried only
-// where it lets something else happen that cannot without it; any order that explains the answers
-// can be thinned out to one in which this is so of every such write.
+// The only remaining choices are writes without an index. A write that may never have taken effect
+// is only tried where it enables a step that is otherwise impossible. This loses nothing, because
+// any valid order can be reduced to one in which that holds for every such write.
 import type { Problem } from './compile.js';
 import { fits, isTooLate, Step, unseen, type Alike, type Seen, type State } from './step.js';
 import { canMake } from './unplaced.js';
 
 export type Found = {
-  /** `unknown`: the limit of steps was reached. */
+  /** 'order' if a valid order exists, 'none' if not, and 'unknown' if the step limit was reached. */
   readonly kind: 'order' | 'none' | 'unknown';
   readonly steps: number;
-  /** The order, or the longest that was found. Writes that nobody waited for may be missing. */
+  /**
+   * The valid order, or else the longest prefix found. It may omit writes with an unknown outcome
+   * that no other step depends on.
+   */
   readonly order: readonly Step[];
-  /** The key after `order`. */
+  /** The key's state after `order`. */
   readonly state: State;
-  /** The step that had to come next and could not, when there is one. */
+  /** If no order exists, the step that had to come next but could not. */
   readonly stuck: Step;
 };
 
@@ -27,49 +31,53 @@ export function search(problem: Problem, stepsMax: number): Found {
   return new Search(problem, stepsMax).run();
 }
 
-/** A write that may come next: `step` makes `version`, or a version that nobody saw. */
+/** A candidate for the next write. `step` writes `version`, or an unobserved version if that is undefined. */
 type Move = { readonly step: Step | undefined; readonly version: Seen | undefined };
 
-/** A place where there was a choice. */
+/** A point at which the search had several moves, and to which it can backtrack. */
 type Fork = {
   readonly taken: number;
   readonly state: State;
   moves: readonly Move[];
   next: number;
-  /** Whether `moves` are the writes that may never have happened: these are tried last. */
+  /**
+   * True once no guesses are left to add to `moves`. Guesses are writes that may never have taken
+   * effect, and are tried last.
+   */
   guessed: boolean;
-  /** Whether `#visit` knows of it. */
+  /** Whether `#visit` has recorded this point. */
   visited: boolean;
 };
 
 class Search {
   readonly #problem: Problem;
   readonly #stepsMax: number;
-  /** Before the first of the steps that are not taken; they are linked in the order of calls. */
+  /** The sentinel at the head of the linked list of untaken steps, which is in invocation order. */
   readonly #head: Step;
   readonly #taken: Step[] = [];
   readonly #forks: Fork[] = [];
   /**
-   * Where the search has been since its first dead end, by what was left to do: how many of which
-   * open writes had been used. With as many used or more there is nothing new to find.
+   * The configurations visited since the first dead end, by `#memoKey`. Each entry records how many
+   * writes of each group were used. A revisit that has used at least as many cannot find anything
+   * new.
    */
   readonly #visited = new Map<string, ReadonlyMap<Alike, number>[]>();
-  /** The open writes that are used, by what they are alike. */
+  /** The group of each unknown-outcome write that is currently taken. */
   readonly #spent: Alike[] = [];
-  /** Whether an open write can make another one possible. */
+  /** Whether one unknown-outcome write can enable another. */
   readonly #chains: boolean;
   #state: State;
   #steps = 0;
-  /** How many of the steps that have an end are taken. */
+  /** The number of taken steps that belong to completed operations. */
   #ended = 0;
-  /** The earliest end of a step that is not taken: what is called later must wait. */
+  /** The earliest end time of an untaken step. Steps invoked after this time must wait. */
   #limit = Infinity;
   #urgent: Step;
-  /** Whether a step waits for something else than a seen version. */
+  /** Whether a pending step waits for something other than an observed version. */
   #waits = false;
-  /** How many steps with an end are in the longest order. */
+  /** The number of completed operations in the longest order. */
   #most = 0;
-  /** How many steps `#taken` and the longest order have in common. */
+  /** The length of the common prefix of `#taken` and the longest order. */
   #shared = 0;
   #longest: { order: Step[]; state: State; stuck: Step };
 
@@ -110,7 +118,10 @@ class Search {
     return { kind, steps, ...this.#longest };
   }
 
-  /** Takes every read that may come now. False when one has missed what it saw. */
+  /**
+   * Takes every read that is valid now. Returns false if a read can no longer happen because its
+   * version was overwritten.
+   */
   #takeReads(): boolean {
     const state = this.#state;
     const upcoming = this.#problem.seen[state.versions]?.index ?? Infinity;
@@ -141,7 +152,7 @@ class Search {
     return true;
   }
 
-  /** The write that comes next; where there is a choice, notes the others. */
+  /** Picks the next write. If there are alternatives, records a choice point. */
   #choose(): Move | undefined {
     let moves = this.#moves();
     let guessed = this.#problem.open.length === 0;
@@ -159,7 +170,7 @@ class Search {
     return moves[0];
   }
 
-  /** Back to the last place where something else can be tried. */
+  /** Backtracks to the last choice point that has an untried move, and returns that move. */
   #retreat(): Move | undefined {
     this.#noteLongest();
     for (let fork = this.#forks.at(-1); fork !== undefined; fork = this.#forks.at(-1)) {
@@ -181,7 +192,7 @@ class Search {
     return undefined;
   }
 
-  /** The writes that may come next, without those that may never have happened. */
+  /** Returns the writes that may come next, excluding guesses (writes that may never have taken effect). */
   #moves(): readonly Move[] {
     const state = this.#state;
     const version = this.#problem.seen[state.versions];
@@ -220,7 +231,7 @@ class Search {
     }
   }
 
-  /** Open writes that may come next and let something happen that cannot happen now. */
+  /** Returns the unknown-outcome writes that may come next and that enable a step that is impossible now. */
   #guesses(): Move[] {
     const moves: Move[] = [];
     for (const { steps, used } of this.#problem.open) {
@@ -233,7 +244,7 @@ class Search {
     return moves;
   }
 
-  /** Whether something can happen in `next` that cannot in the present state. */
+  /** Whether some step is possible in `nextState` but not in the current state. */
   #helps(next: State): boolean {
     const state = this.#state;
     const version = this.#problem.seen[state.versions];
@@ -271,7 +282,7 @@ class Search {
       step.alike.used += 1;
       this.#spent.push(step.alike);
     }
-    if (step.before === undefined) return; // without an end, so nobody waits for it
+    if (step.before === undefined) return; // A write with an unknown outcome is not in the list of pending steps.
     this.#ended += 1;
     step.before.after = step.after;
     if (step.after !== undefined) step.after.before = step.before;
@@ -292,19 +303,22 @@ class Search {
     if (step.after !== undefined) step.after.before = step;
   }
 
-  /** What is left to do and the key as it is, open writes aside: equal text, equal future. */
+  /**
+   * Encodes the pending steps and the key's state, ignoring unknown-outcome writes. Configurations
+   * with the same key have the same continuations.
+   */
   #rest(): string {
     const { versions, index, present, value, createdIndex } = this.#state;
     const left: number[] = [];
     for (let step = this.#head.after; step !== undefined; step = step.after) {
-      if (step.place - left.length === this.#ended) break; // and all that were called later
+      if (step.place - left.length === this.#ended) break; // This step and all later ones are untaken.
       left.push(step.place);
     }
     const state = [versions, index === unseen, present, createdIndex, value ?? null];
     return `${this.#ended} ${left.join()} ${JSON.stringify(state)}`;
   }
 
-  /** False when there is nothing new to find from here. */
+  /** Records the current configuration. Returns false if an earlier visit has already covered it. */
   #visit(): boolean {
     const rest = this.#rest();
     const before = this.#visited.get(rest) ?? [];
@@ -344,7 +358,7 @@ function stateAfter({ step, version }: Move, state: State): State {
     : { versions: state.versions + 1, last: index, index, present, value, createdIndex };
 }
 
-/** Links `steps` in their order behind a head that is not one of them. */
+/** Links `steps` in order after a sentinel, and returns the sentinel. */
 function link(steps: readonly Step[]): Step {
   const nothing = { kind: 'get', quorum: true } as const;
   const outcome = { kind: 'unknown' } as const;

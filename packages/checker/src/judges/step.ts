@@ -1,66 +1,81 @@
-// One operation as the search sees it: when it may happen, what the key must be for it, and what it
-// makes of the key. `compile.ts` makes steps, `search.ts` puts them in order.
+// An operation as the search sees it: the interval in which it may take effect, its preconditions
+// on the key, and its effect. `compile.ts` creates the steps, and `search.ts` orders them.
 import type { Operation, Previous } from '../history/history.js';
 
-/** The index of a write that nobody saw: it has one, and no operation names it. */
+/** The placeholder index for a write whose real index appears in no response. */
 export const unseen = -1;
 
-/** The change that a step makes to the key. `renew` starts a new life (createdIndex), `rewrite` keeps it, `put` keeps one that is there. */
+/**
+ * How a step changes the key. `renew` assigns a new createdIndex, `rewrite` keeps the existing one,
+ * and `put` keeps it if the key exists.
+ */
 export type Effect = 'none' | 'renew' | 'rewrite' | 'put' | 'remove';
 
-/** A state of the key that somebody saw, known by its index. Versions come in the order of these. */
+/** A version of the key that some response revealed, identified by its index. Versions occur in index order. */
 export type Seen = {
   readonly index: number;
-  /** 0 while nobody told it. */
+  /** 0 until a response reveals it. */
   createdIndex: number;
-  /** Undefined for a removal, and while nobody told it. */
+  /** Undefined for a deletion, or until a response reveals it. */
   value: string | undefined;
   removed: boolean;
-  /** The write that made it, when there is no doubt. */
+  /** The write that created this version, if that is certain. */
   maker: Step | undefined;
-  /** Made by what is left out of the question: comes when it is needed. */
+  /**
+   * True if an operation outside the checked set wrote this version, so that it may appear whenever
+   * it is needed.
+   */
   given: boolean;
-  /** Who told first; undefined for the state before the history. */
+  /** The first operation whose response revealed this version. Undefined for the initial state. */
   readonly witness: Operation | undefined;
 };
 
-/** The key between two steps. */
+/** The state of the key between two steps. */
 export type State = {
-  /** How many of the seen versions there have been. */
+  /** How many of the observed versions have been written so far. */
   readonly versions: number;
-  /** Index of the last of them; 0 before the first. */
+  /** The index of the latest observed version, or 0 before the first. */
   readonly last: number;
-  /** Index of the present state: `lastIndex`, or `unobservedIndex` after a write that nobody saw. */
+  /** The index of the current value: `lastIndex`, or `unobservedIndex` after a write that no response revealed. */
   readonly index: number;
   readonly present: boolean;
   readonly value: string | undefined;
-  /** 0 when not known. */
+  /** 0 if unknown. */
   readonly createdIndex: number;
 };
 
-/** Steps that ask and do the same and have no end. They are interchangeable: the first left is taken. */
+/**
+ * Unknown-outcome writes with the same preconditions and effect. They are interchangeable, so the
+ * search always takes the first unused one.
+ */
 export type Alike = { readonly steps: Step[]; used: number; readonly number: number };
 
 export class Step {
   readonly operation: Operation;
   call: number;
   end: number;
-  /** Place among the steps of the key that have an end, by the time of their call. */
+  /** The position among the key's completed steps, in invocation order. */
   place = 0;
   effect: Effect = 'none';
   newValue: string | undefined;
-  /** A write whose index is known: it makes one of the seen versions. */
+  /** True for a write whose index is known, so that it creates one of the observed versions. */
   placed = false;
 
-  // What the key must be. Zero and undefined ask nothing.
+  // Preconditions on the key. 'any', 0 and undefined mean no constraint.
   presence: 'any' | 'present' | 'absent' = 'any';
   index = 0;
   value: string | undefined;
-  /** A compare that failed: the key is there, and is not this. */
+  /** The precondition of a failed compare. The key must exist and must not match it. */
   unlike: Previous | undefined;
-  /** The store's index when it judged: all up to it had happened, and nothing behind it. */
+  /**
+   * The store's index when it evaluated the request. All changes up to this index had happened, and
+   * no later ones.
+   */
   judgedAt = 0;
-  /** A plain read: this version had been made, and may have been replaced since. */
+  /**
+   * For a non-quorum read, the index of the version that it returned. That version must have been
+   * written, but may have been overwritten since.
+   */
   reached = 0;
 
   alike: Alike | undefined;
@@ -74,7 +89,7 @@ export class Step {
   }
 }
 
-/** Whether `step` may happen in `state`, when `nextVersionIndex` is the index of the next seen version. */
+/** Whether `step` may take effect in `state`. `nextVersionIndex` is the index of the next observed version. */
 export function fits(step: Step, state: State, upcoming: number): boolean {
   if (step.index !== 0 && step.index !== state.index) return false;
   if (step.presence !== 'any' && (step.presence === 'present') !== state.present) return false;
@@ -84,7 +99,10 @@ export function fits(step: Step, state: State, upcoming: number): boolean {
   return step.judgedAt === 0 || (step.judgedAt >= state.last && step.judgedAt < upcoming);
 }
 
-/** Whether `step` can never happen from `state` on, as what it saw has been replaced. */
+/**
+ * Whether `step` is impossible in `state` and all later states, because the version that it
+ * observed has been overwritten.
+ */
 export function isTooLate(step: Step, state: State): boolean {
   if (step.index !== 0 && step.index <= state.last && step.index !== state.index) return true;
   return step.judgedAt !== 0 && step.judgedAt < state.last;

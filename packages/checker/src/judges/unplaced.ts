@@ -1,10 +1,11 @@
-// Writes whose index no answer told: which of the seen versions each may have made, and which of
-// them are interchangeable. With values that are written once there is nothing left to choose.
+// Handles writes whose index no response revealed. It determines which observed versions each one
+// may have created, and which of them are interchangeable. If every value is written only once, the
+// search has no choices left.
 import type { Alike, Seen, Step } from './step.js';
 
 /**
- * Gives each seen version that lacks a maker the only write that can have made it, where there is
- * only one. Returns the writes that are left, or a version that nobody can have made.
+ * Assigns a writer to each observed version that lacks one, if exactly one write can have created
+ * it. Returns the remaining writes, or a version that no write can have created.
  */
 export function placeByValue(unplaced: Step[], seen: readonly Seen[]): Step[] | Seen {
   const orphans = seen.filter((version) => version.maker === undefined && !version.given);
@@ -29,7 +30,7 @@ export function placeByValue(unplaced: Step[], seen: readonly Seen[]): Step[] | 
   return placed ? unplaced.filter((step) => !step.placed) : unplaced;
 }
 
-/** Whether value and createdIndex of `version` allow `step` as its maker. */
+/** Whether the value and createdIndex of `version` are consistent with `step` being its writer. */
 export function canMake(step: Step, version: Seen): boolean {
   if (step.effect === 'remove') return false;
   if (version.value !== undefined && version.value !== step.newValue) return false;
@@ -38,8 +39,8 @@ export function canMake(step: Step, version: Seen): boolean {
 }
 
 /**
- * Writes without an end, those together that ask the same and leave what nobody can tell apart: a
- * value that no operation names could be any other such value.
+ * Groups the unknown-outcome writes that have the same preconditions and indistinguishable effects.
+ * All values that no operation refers to count as the same value.
  */
 export function groupAlike(
   unplaced: readonly Step[],

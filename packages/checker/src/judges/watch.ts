@@ -1,5 +1,5 @@
-// What watchers saw, judged: every change once, in the order of its index, and none left out between
-// the first and the last. What one watcher saw, all others with that key must have seen alike.
+// Checks watch events. Each watcher must see every change once, in index order, with no gaps
+// between its first and last change. All watchers of a key must agree on each change.
 import type { Change, Watcher } from '../history/history.js';
 
 export type WatchVerdict =
@@ -8,19 +8,22 @@ export type WatchVerdict =
       readonly kind: 'violation';
       readonly watcher: string;
       readonly index: number;
-      /** One sentence. */
+      /** A one-sentence explanation. */
       readonly reason: string;
     };
 
-/** How many changes a store keeps for watchers that come late (etcd 2.3, "waiting for a change"). */
+/**
+ * The number of changes in the store's event history, from which late watchers catch up (etcd 2.3,
+ * "waiting for a change").
+ */
 const kept = 1_000;
 
 export type WatchOptions = {
-  /** One index has changes of several keys, as transactions of the v3 API make them. */
+  /** Set if one index may contain changes to several keys, as with v3 transactions. */
   readonly transactions?: boolean;
 };
 
-/** `knownChanges` are changes that certainly happened: acknowledged writes, or what the logs hold. */
+/** `knownChanges` are changes that certainly happened, according to acknowledged writes or the members' logs. */
 export function checkWatch(
   watchers: readonly Watcher[],
   known: readonly Change[] = [],
@@ -35,7 +38,7 @@ export function checkWatch(
     let last = (watcher.from ?? 1) - 1;
     for (const change of watcher.changes) {
       const id = idOf(change);
-      // The first change may not be older than what was asked for.
+      // The first change must not be older than the requested start index.
       const isNew = !seen.has(id) && (seen.size > 0 || change.index > last);
       const reason = judgeNext(change, last, isNew, truth.get(id));
       if (reason !== undefined) return violation(watcher, change.index, reason);
@@ -52,7 +55,7 @@ export function checkWatch(
   return { kind: 'complete', watchers: watchers.length, changes: all.length };
 }
 
-/** `expected` is what others know of the same change. */
+/** `expected` is the same change as other clients saw it. */
 function judgeNext(
   change: Change,
   last: number,
@@ -66,7 +69,7 @@ function judgeNext(
   return `saw ${inWords(change)}, but other clients saw ${inWords(other)}`;
 }
 
-/** Looks for a change that `watcher` should have seen. */
+/** Looks for a change that `watcher` should have seen, and for "index cleared" errors that were not justified. */
 function checkWhole(
   watcher: Watcher,
   all: readonly Change[],
@@ -85,7 +88,8 @@ function checkWhole(
     return violation(watcher, after + 1, `${reason}, only ${next - after} changes later`);
   }
   const seen = new Set(changes.map(idOf));
-  // `allChanges` is sorted by index, so one pass over the cleared ranges is enough. The next one is last.
+  // `allChanges` is sorted by index, so one pass over the cleared ranges is enough. They are sorted
+  // in reverse, so that `pop` yields the next one.
   const ranges = cleared.toSorted((a, b) => b.after - a.after);
   let clearedBelow = -Infinity;
   for (const change of all) {

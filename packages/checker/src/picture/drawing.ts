@@ -1,5 +1,6 @@
-// The scene as SVG. Colour never says anything alone: what is impossible has a cross, a thick frame
-// and a word; what is unknown has a dashed frame without an end; faults have their name.
+// Draws the scene as SVG. Color is never the only cue: the impossible operation has a cross, a
+// thick border and a label, unknown outcomes have a dashed, open-ended border, and faults are
+// labeled.
 import { describe, describeVersion } from '../history/words.js';
 import { escapeHtml } from './escape.js';
 import type { Band, Bar, Scene, Span } from './scene.js';
@@ -67,7 +68,7 @@ function drawSpan({ from, to, version }: Span, top: number, isLast: boolean): st
   );
 }
 
-/** A line through the points, in the order in which they explain the answers. */
+/** Connects the linearization points in their order. */
 function drawOrder(bars: readonly Bar[], y: (lane: number) => number): string {
   const points = bars
     .filter((bar) => bar.point !== undefined)

@@ -1,8 +1,8 @@
-// A page that opens from disk: no script, no font, no address of the network.
+// Builds a self-contained HTML page that opens from disk, with no scripts, fonts or network requests.
 import { escapeHtml } from './escape.js';
 import { style } from './style.js';
 
-/** `body` is HTML, `title` is text, `extraCss` is CSS behind that of all pages. */
+/** `title` is plain text, `body` is HTML, and `extraCss` is appended to the shared style sheet. */
 export function htmlPage(title: string, body: readonly string[], more = ''): string {
   return [
     '<!doctype html>',

@@ -1,4 +1,4 @@
-// A verdict as one HTML page.
+// Renders a verdict as a single HTML page.
 import type { History, Operation } from '../history/history.js';
 import { describeAction, describeOutcome, describeVersion } from '../history/words.js';
 import { writeGaps } from '../history/writes.js';
@@ -10,8 +10,8 @@ import { makeScene } from './scene.js';
 import { renderTimeline } from './timeline.js';
 
 /**
- * The page. `#first-error` is the operation that cannot be. `otherViolations` are sentences on what else was found, by the judges
- * of watchers and locks.
+ * Returns the HTML page, in which `#first-error` is the impossible operation. `otherViolations` are
+ * the reasons reported by the watch and lock checkers.
  */
 export function renderHistory(
   verdict: Verdict,

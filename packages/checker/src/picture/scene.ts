@@ -1,6 +1,6 @@
-// What the picture of an impossible history shows, and where: the operations around the first one that
-// cannot be, a lane for each client, and a place for every moment. Time is stretched where much
-// happens, so that each bar holds its words; the order of all moments is kept.
+// Lays out the diagram of a violation: the operations around the impossible one, a lane per client,
+// and an x coordinate for every event. The time axis is stretched where operations are dense, so
+// that each bar fits its label. The order of events is preserved.
 import type { History, Mark, Operation, Version } from '../history/history.js';
 import { labelOf, versionAfter } from '../history/words.js';
 import type { Violation } from '../judges/check.js';
@@ -9,16 +9,16 @@ export type Bar = {
   readonly operation: Operation;
   readonly lane: number;
   readonly from: number;
-  /** The right edge of the picture when no answer came. */
+  /** The right edge of the diagram if the operation got no response. */
   readonly to: number;
   readonly label: string;
-  /** Where it took effect, in the longest order that explains the answers. */
+  /** The x coordinate of the operation's linearization point in the longest valid order. */
   readonly point: number | undefined;
-  /** What is part of the contradiction; `impossible` is the one that fits nowhere. */
+  /** 'blamed' operations are part of the contradiction, and the 'impossible' one cannot be linearized. */
   readonly role: 'impossible' | 'blamed' | 'other';
 };
 
-/** What the key was, between two points. */
+/** The key's version between two linearization points. */
 export type Span = {
   readonly from: number;
   readonly to: number;
@@ -39,11 +39,11 @@ export type Scene = {
   readonly bands: readonly Band[];
   readonly ticks: readonly { readonly x: number; readonly at: number }[];
   readonly width: number;
-  /** Operations of the longest order that came before those shown. */
+  /** The number of operations in the longest order that precede those shown. */
   readonly earlier: number;
 };
 
-/** How many operations of the longest order are shown. */
+/** The number of operations shown from the end of the longest order. */
 const shownMax = 12;
 const characterWidth = 6.7;
 const left = 96;
@@ -97,12 +97,15 @@ type Moments = {
   readonly call: ReadonlyMap<Operation, number>;
   readonly end: ReadonlyMap<Operation, number>;
   readonly point: ReadonlyMap<Operation, number>;
-  /** Times of the clock and their places, both rising. */
+  /** Times and their x coordinates, both ascending. */
   readonly times: readonly { readonly at: number; readonly x: number }[];
   readonly width: number;
 };
 
-/** Gives every call, point and end a place: far enough from the one before, and bars wide enough. */
+/**
+ * Assigns an x coordinate to each invocation, linearization point and return, keeping the events
+ * apart and each bar wide enough for its label.
+ */
 function layOut(shown: readonly Operation[], order: readonly Operation[]): Moments {
   const events: { at: number; rank: number; operation: Operation }[] = [];
   for (const operation of shown) {
@@ -158,7 +161,7 @@ function spansOf(
   return spans.filter((span) => span.to > span.from);
 }
 
-/** Where `at` lies between the places of two known times. */
+/** Interpolates the x coordinate of `time` between the two nearest laid-out times. */
 function placeOf(at: number, times: Moments['times'], width: number): number {
   const next = times.findIndex((time) => time.at >= at);
   const [before, after] = [times[next - 1], times[next]];

@@ -1,4 +1,4 @@
-// How the page looks, by day and by night. Paper is always white.
+// The page's style sheet, with a light and a dark theme. Printing always uses the light theme.
 
 export const style = `
 :root {

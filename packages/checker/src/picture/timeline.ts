@@ -1,5 +1,6 @@
-// The whole run at a glance: faults and elections above, and below them for each member how many
-// requests it answered at what time. What got no answer hangs below the line.
+// Draws an overview of the whole run: faults and elections at the top, then a histogram of each
+// member's responses over time. Requests that failed with no effect or got no response are drawn
+// below the line.
 import type { History, Mark, Operation } from '../history/history.js';
 import { escapeHtml } from './escape.js';
 
@@ -15,7 +16,7 @@ const ticks = 6;
 
 type Extent = { readonly from: number; readonly to: number };
 
-/** An SVG, or nothing for a history without operations. Times count from its first request. */
+/** Returns an SVG, or '' for a history without operations. Times are relative to the first request. */
 export function renderTimeline({ operations, marks }: History): string {
   const extent = extentOf(operations, marks);
   if (extent === undefined) return '';
@@ -55,7 +56,7 @@ export function renderTimeline({ operations, marks }: History): string {
   ].join('\n');
 }
 
-/** From the first request to the last end of anything, marks that begin later included. */
+/** Spans from the first invocation to the last return or the start of the last mark, whichever is later. */
 function extentOf(operations: readonly Operation[], marks: readonly Mark[]): Extent | undefined {
   let [from, to] = [Infinity, -Infinity];
   for (const { invokedAt, returnedAt = invokedAt } of operations) {
@@ -86,7 +87,7 @@ type Placed = {
   readonly to: number;
 };
 
-/** Each mark in the first row where its words do not meet those before. */
+/** Places each mark in the first row where it and its label do not overlap an earlier mark. */
 function rowsOf(marks: readonly Mark[], place: (at: number) => number): readonly Placed[] {
   const ends: number[] = [];
   return marks.map((mark) => {

@@ -1,6 +1,6 @@
-// Jepsen's form, and the verdicts of another checker on logs of an early etcd: those of Porcupine's
-// repository (test_data/jepsen). CORRAL_JEPSEN names a folder with its etcd_NNN.log files and its
-// porcupine_test.go, which holds the verdicts.
+// Tests the Jepsen format, and compares our verdicts with Porcupine's on the logs of an early etcd
+// (test_data/jepsen in its repository). Set CORRAL_JEPSEN to a directory with its etcd_NNN.log
+// files and its porcupine_test.go, which holds the verdicts.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

@@ -90,7 +90,7 @@ describe('histories as NDJSON', () => {
   });
 });
 
-/** Equal for what says the same: a key without a value is none. */
+/** Serializes with sorted keys and without undefined fields, so that equivalent objects compare equal. */
 function toText(value: object): string {
   return JSON.stringify(value, (_name, inner: unknown) =>
     typeof inner === 'object' && inner !== null

@@ -1,5 +1,5 @@
-// The checker against the definition, on small histories of one key: right ones, damaged ones, and
-// ones whose answers tell less. CORRAL_HISTORIES=100000 for the long run.
+// Compares the checker with a brute-force search on small single-key histories: valid ones,
+// corrupted ones, and ones with incomplete responses. Set CORRAL_HISTORIES=100000 for a long run.
 import { randomPrng, seededPrng, type Prng } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { checkHistory } from '../../src/index.js';
@@ -51,7 +51,7 @@ function smallHistory(random: Prng): readonly Operation[] {
   });
 }
 
-/** Leaves out what an answer need not tell. */
+/** Randomly omits the optional fields of a response. */
 function forget(random: Prng, outcome: Outcome, share: number): Outcome {
   const drop = (): boolean => random.next() < share;
   if (outcome.kind === 'refused') return { ...outcome, index: drop() ? undefined : outcome.index };
@@ -70,7 +70,7 @@ function forget(random: Prng, outcome: Outcome, share: number): Outcome {
   };
 }
 
-/** Another time, or the answer to another request: what a broken store would do. */
+/** Simulates a broken store by shifting an operation in time or altering its response. */
 function damage(random: Prng, operation: Operation, others: readonly Operation[]): Operation {
   const { outcome, invokedAt, returnedAt } = operation;
   const other = others[random.below(others.length)]!;

@@ -1,4 +1,5 @@
-// The verdicts that people read: reasons, the fewest operations, what logs and plain reads add.
+// Tests the verdicts of `checkHistory`: their reasons, their minimal sets of operations, and the
+// handling of member logs and non-quorum reads.
 import { describe, expect, it } from 'vitest';
 import { checkHistory, type Action, type Operation, type Outcome } from '../../src/index.js';
 

@@ -1,4 +1,5 @@
-// Ten times the history takes about ten times the work. Work is counted as reads of list elements, not as time.
+// Tests that ten times the history takes about ten times the work. Work is measured in array
+// element reads instead of time.
 import { expect, it } from 'vitest';
 import { checkLocks, checkWatch, writeGaps } from '../../src/index.js';
 import type { Mark, Operation } from '../../src/index.js';
@@ -23,7 +24,7 @@ function readsOf(work: (size: number, counted: Counted) => void, size: number): 
   return reads;
 }
 
-/** 1 to `size`. */
+/** Returns the integers from 1 to `size`. */
 function upTo(size: number): readonly number[] {
   return Array.from({ length: size }, (_, i) => i + 1);
 }

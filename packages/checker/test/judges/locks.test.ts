@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { checkLocks } from '../../src/index.js';
 import type { Hold, Mark } from '../../src/index.js';
 
-/** Ten seconds of a lock that was renewed all the time and given back; times are milliseconds. */
+/** A hold whose lease was renewed for ten seconds and then released. Times are in milliseconds. */
 function hold(more: Partial<Hold>): Hold {
   return {
     client: 1,

@@ -1,5 +1,6 @@
-// What a broken store would answer, planted into long histories that are right otherwise: each must be
-// found, and explained by a few operations. The histories themselves must never be rejected.
+// Plants the anomalies of a broken store into long, otherwise valid histories. The checker must
+// find each anomaly and explain it with a few operations, and must never reject an unmodified
+// history.
 import { randomPrng, seededPrng, type Prng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { checkHistory, type Operation, type Outcome, type Version } from '../../src/index.js';
@@ -53,7 +54,7 @@ describe(`histories from seed ${firstSeed} on`, () => {
   });
 });
 
-/** Answered with a version that was replaced, in everybody's sight, before the read began. */
+/** Makes a read return a version that an acknowledged write had overwritten before the read began. */
 function staleRead(operations: readonly Operation[], random: Prng): readonly Operation[] {
   const read = pick(operations, random, isRead);
   const known = answered(operations).filter((other) => other.key === read.key);
@@ -64,7 +65,7 @@ function staleRead(operations: readonly Operation[], random: Prng): readonly Ope
   return replace(operations, read, old.outcome.node);
 }
 
-/** Acknowledged, and yet the next write found what was there before. */
+/** Loses an acknowledged write: the next write reports the value from before it as its previous value. */
 function lostWrite(operations: readonly Operation[], random: Prng): readonly Operation[] {
   const next = pick(operations, random, ({ action, outcome }) => {
     return action.kind === 'set' && outcome.kind === 'ok' && outcome.previous !== undefined;
@@ -78,7 +79,7 @@ function lostWrite(operations: readonly Operation[], random: Prng): readonly Ope
   );
 }
 
-/** A retried write that was applied again comes back after its successor. */
+/** Simulates a retried write that is applied twice, so that its value reappears after a later write. */
 function doubleApply(operations: readonly Operation[], random: Prng): readonly Operation[] {
   const read = pick(operations, random, isRead);
   const first = answered(operations).find((other) => other.key === read.key && isWrite(other))!;
@@ -86,13 +87,13 @@ function doubleApply(operations: readonly Operation[], random: Prng): readonly O
   return replace(operations, read, node);
 }
 
-/** A value that was never written. */
+/** Makes a read return a value that was never written. */
 function dirtyRead(operations: readonly Operation[], random: Prng): readonly Operation[] {
   const read = pick(operations, random, isRead);
   return replace(operations, read, { ...read.outcome.node!, value: 'never written' });
 }
 
-/** A compare-and-swap that succeeded against an index which was gone. */
+/** Makes a compare-and-swap succeed against an outdated index. */
 function wrongPrevious(operations: readonly Operation[], random: Prng): readonly Operation[] {
   const swap = pick(operations, random, ({ action, outcome }) => {
     return action.kind === 'compareAndSwap' && outcome.kind === 'ok';
@@ -107,7 +108,7 @@ function wrongPrevious(operations: readonly Operation[], random: Prng): readonly
   );
 }
 
-/** Answered with what was written after the read had ended. */
+/** Makes a read return a value that was written after the read returned. */
 function timeTravel(operations: readonly Operation[], random: Prng): readonly Operation[] {
   const read = pick(operations, random, isRead);
   const later = answered(operations).find((other) => {
@@ -125,7 +126,7 @@ function replace(
   return operations.map((operation) => (operation === read ? { ...read, outcome } : operation));
 }
 
-/** One from the middle of the history. */
+/** Picks a random matching operation from the middle of the history. */
 function pick(
   operations: readonly Operation[],
   random: Prng,

@@ -1,16 +1,17 @@
-// The definition of a linearizable history, tried out literally: every order of the operations, every
-// choice of the unknown ones, every index that a write may have had. Slow, and independent of src/.
+// A brute-force implementation of the definition of linearizability. It tries every order of the
+// operations, every subset of those with an unknown outcome, and every index that a write may have
+// had. It is slow, and independent of src/.
 import type { Operation, Version } from '../../src/history/history.js';
 
 type State = {
   readonly node: Version | undefined;
-  /** Indexes of the writes so far that somebody named. */
+  /** The index of the latest write whose index appears in the history. */
   readonly last: number;
-  /** No named write may come at or below this: a refusal judged the store at that index. */
+  /** Later writes must have a higher index than this, because a response showed the store at this index. */
   readonly floor: number;
 };
 
-/** Whether some order of `operations`, all on one key, explains every answer. */
+/** Whether some order of `operations`, which are all on one key, explains every response. */
 export function isLinearizable(operations: readonly Operation[]): boolean {
   const relevant = operations.filter(
     ({ outcome, action }) =>
@@ -30,7 +31,7 @@ function someOrder(left: readonly Operation[], named: readonly number[], state: 
   });
 }
 
-/** Whether `later` began when `earlier` had ended, and yet was done at a smaller index of the store. */
+/** Whether `later` was invoked after `earlier` returned, but was evaluated at an older store index. */
 function isOutOfOrder(known: Operation, late: Operation): boolean {
   if (endOf(known) >= late.invokedAt) return false;
   const [before, after] = [known, late].map(({ action, outcome }) => {
@@ -49,7 +50,7 @@ function endOf({ outcome, returnedAt }: Operation): number {
   return outcome.kind === 'unknown' ? Infinity : returnedAt!;
 }
 
-/** Every state in which the store can be when `operation` was answered as it was. */
+/** Returns every state that the store can be in after giving `operation` its recorded response. */
 function statesAfter(operation: Operation, named: readonly number[], state: State): State[] {
   const { action, outcome } = operation;
   const { node } = state;
@@ -84,7 +85,7 @@ function statesAfter(operation: Operation, named: readonly number[], state: Stat
     .filter((next) => told?.node === undefined || isSame(told.node, next.node));
 }
 
-/** Why the store would refuse `operation`; undefined when it would not. */
+/** Returns the reason why the store would reject the operation, or undefined if it would succeed. */
 function refusalOf({ action }: Operation, node: Version | undefined): string | undefined {
   if (action.kind === 'get' || action.kind === 'set') {
     return action.kind === 'get' && node === undefined ? 'not-found' : undefined;
@@ -113,7 +114,7 @@ function judged(index: number | undefined, state: State): State {
   return { ...state, floor: Math.max(state.floor, index ?? 0) };
 }
 
-/** Zero stands for an index that was not told. */
+/** An index of 0 means that the response did not include it, and matches any index. */
 function isSame(told: Version | undefined, node: Version | undefined): boolean {
   if (told === undefined || node === undefined) return told === node;
   const isIndex = (one: number, other: number): boolean => one === 0 || one === other;

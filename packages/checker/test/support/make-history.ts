@@ -1,5 +1,6 @@
-// Histories that are right by construction: clients with overlapping requests, each of which takes
-// effect at a random moment between call and answer, in a store that does one thing at a time.
+// Generates histories that are linearizable by construction. Clients send overlapping requests, and
+// each takes effect at a random time between its invocation and its response, in a sequential
+// store.
 import type { Prng } from '@corral/kit';
 import type { Action, History, Operation, Version } from '../../src/history/history.js';
 import { Register } from './register.js';
@@ -8,15 +9,15 @@ export type Shape = {
   readonly operations: number;
   readonly clients: number;
   readonly keys: number;
-  /** Share of requests whose client never hears of them. */
+  /** The fraction of requests that get no response. */
   readonly unknown: number;
-  /** How many values there are; undefined: each is written once. */
+  /** The number of distinct values. If undefined, every write has a unique value. */
   readonly values?: number;
-  /** Whole milliseconds, so that many times are equal. */
+  /** Rounds times to whole milliseconds, so that many of them are equal. */
   readonly whole?: boolean;
-  /** Compares name values only. */
+  /** Makes compares use only values, never indexes. */
   readonly byValue?: boolean;
-  /** Share of reads; 0.5 when left out. */
+  /** The fraction of reads. Defaults to 0.5. */
   readonly reads?: number;
 };
 
@@ -25,9 +26,9 @@ type Request = {
   readonly key: string;
   readonly action: Action;
   readonly call: number;
-  /** When it takes effect. */
+  /** When the request takes effect. */
   readonly point: number;
-  /** When the client hears of it; undefined: never. */
+  /** When the client receives the response. Undefined if it never does. */
   readonly end?: number;
 };
 

@@ -1,5 +1,5 @@
-// The v2 store as far as single keys go, executed one request at a time: where good histories come
-// from. https://etcd.io/docs/v2.3/api/ (atomic compare-and-swap)
+// A sequential model of the v2 store's single-key operations, used to generate valid histories.
+// https://etcd.io/docs/v2.3/api/ (atomic compare-and-swap)
 import type { Action, Outcome, Version } from '../../src/history/history.js';
 
 export class Register {

@@ -1,4 +1,5 @@
-// Which rights a request needs. Each function gives what speaks against it, or undefined.
+// Checks that a user has the permissions that a request needs. Each method returns the error, or
+// undefined if the request is allowed.
 import { keyRange } from '../requests/key-range.js';
 import type { Lease } from '../keyspace/lease-book.js';
 import type {
@@ -31,7 +32,8 @@ export class Access {
   refusalOfPut(asker: Asker, { key, lease, prevKv }: PutRequest): AuthError | undefined {
     return (
       this.#refusalOf(asker, 'write', key) ??
-      // The lease would take the key with it, and only those may end a lease who may write all its keys.
+      // Attaching a key to a lease affects who may revoke it, since revoking requires write access
+      // to all of the lease's keys.
       this.refusalOfLease(asker, 'write', lease) ??
       (prevKv ? this.#refusalOf(asker, 'read', key) : undefined)
     );
@@ -45,9 +47,9 @@ export class Access {
     );
   }
 
-  /** Both branches count, whichever will run. */
+  /** Checks both branches, regardless of which one will run. */
   refusalOfTxn(asker: Asker, { compare, success, failure }: TxnRequest): AuthError | undefined {
-    // Nothing is looked at where all is allowed.
+    // Skip the traversal when auth is disabled.
     if (!this.#auth.enabled) return undefined;
     return (
       firstOf(compare, (one) => this.refusalOfRange(asker, one)) ??
@@ -56,7 +58,7 @@ export class Access {
     );
   }
 
-  /** A right for all keys of a lease. */
+  /** Checks the permission for every key attached to a lease. */
   refusalOfLease(asker: Asker, right: Right, id: bigint): AuthError | undefined {
     if (this.#auth.refusalOfRoot(asker) === undefined) return undefined;
     const keys = this.#leaseOf(id)?.keys ?? [];

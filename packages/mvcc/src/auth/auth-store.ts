@@ -1,5 +1,5 @@
-// Users and roles as a state machine. Every change gives what speaks against it, or undefined when it is
-// done; a refused one changes nothing.
+// Users and roles as a state machine. Each mutating method returns an error, or undefined on
+// success. A rejected change has no effect.
 import type { KeyRange } from '../requests/key-range.js';
 import { isEmptyRange, keyRange } from '../requests/key-range.js';
 import type { Bytes } from '../requests/requests.js';
@@ -15,7 +15,7 @@ import type {
   User,
 } from './records.js';
 
-/** The name of the user and of the role that may do everything. */
+/** The name of the superuser and of its role. */
 export const rootName = 'root';
 
 export class AuthStore {
@@ -23,20 +23,20 @@ export class AuthStore {
   #revision = 1;
   #users = new Map<string, User>();
   #roles = new Map<string, Role>();
-  /** The rights of users, as far as somebody has asked since the last change. */
+  /** Cache of each user's permitted ranges. Filled on demand and cleared on every change. */
   #rights = new Map<string, Rights>();
 
-  /** False: everybody may do everything. */
+  /** If false, every request is allowed. */
   get enabled(): boolean {
     return this.#enabled;
   }
 
-  /** It grows with each change. */
+  /** The auth revision, which increases with each change. */
   get revision(): number {
     return this.#revision;
   }
 
-  /** There is something to keep. */
+  /** True if users or roles have ever been changed, so there is state to persist. */
   get isUsed(): boolean {
     return this.#revision > 1;
   }
@@ -84,14 +84,14 @@ export class AuthStore {
     return this.#changed();
   }
 
-  /** Nothing but the revision changes for a user without a password. */
+  /** For a user without a password, only the revision changes. */
   changePassword(name: string, password: string): AuthError | undefined {
     const user = this.#users.get(name);
     if (user === undefined) return 'userNotFound';
     return this.#put({ ...user, password: user.noPassword ? '' : password });
   }
 
-  /** The role root can be given before it is made. */
+  /** The root role can be granted before it is created. */
   grantRole(userName: string, roleName: string): AuthError | undefined {
     const user = this.#users.get(userName);
     if (user === undefined) return 'userNotFound';
@@ -125,7 +125,7 @@ export class AuthStore {
     return this.#changed();
   }
 
-  /** A permission for the same keys takes the place of the one before. */
+  /** Replaces any existing permission for the same key range. */
   grantPermission(roleName: string, permission: Permission | undefined): AuthError | undefined {
     if (permission === undefined) return 'permissionNotGiven';
     const { permType, key, rangeEnd } = permission;
@@ -147,7 +147,7 @@ export class AuthStore {
     return this.#changed();
   }
 
-  /** Why they may not manage the cluster. */
+  /** Returns an error unless the requester may administer the cluster. */
   refusalOfRoot({ name }: Asker): AuthError | undefined {
     if (!this.#enabled) return undefined;
     if (name === '') return 'emptyUserName';
@@ -156,7 +156,7 @@ export class AuthStore {
     return isRoot(user) ? undefined : 'permissionDenied';
   }
 
-  /** Why they may not read or write these keys, all of them. */
+  /** Returns an error unless the requester may read or write every key in `range`. */
   refusalOfKeys({ name, revision }: Asker, right: Right, range: KeyRange): AuthError | undefined {
     if (!this.#enabled) return undefined;
     if (revision === 0) return 'emptyUserName';
@@ -174,7 +174,7 @@ export class AuthStore {
     return { enabled: this.#enabled, revision: this.#revision, users, roles };
   }
 
-  /** Takes the place of all; undefined: there is nothing. */
+  /** Replaces all users and roles. Without `data`, resets to the empty state. */
   restore(data: AuthData = { enabled: false, revision: 1, users: [], roles: [] }): void {
     this.#enabled = data.enabled;
     this.#revision = data.revision;
@@ -198,7 +198,7 @@ export class AuthStore {
     return this.#changed();
   }
 
-  /** The end of every change: nothing spoke against it. */
+  /** Completes a successful change. Returns undefined, so that callers can return its result. */
   #changed(): AuthError | undefined {
     this.#revision += 1;
     this.#rights.clear();

@@ -1,10 +1,11 @@
-// Users, roles and their rights as etcd keeps them, and why a request for them or by them is refused.
+// Users, roles and permissions as etcd stores them, and the errors of auth requests and permission
+// checks.
 import type { KeyRange } from '../requests/key-range.js';
 import { isCovered, keyRange, unionOf } from '../requests/key-range.js';
 import type { Bytes } from '../requests/requests.js';
 
 export type Permission = {
-  /** 0 read, 1 write, 2 both. */
+  /** 0 is read, 1 is write and 2 is both. */
   readonly permType: number;
   readonly key: Bytes;
   readonly rangeEnd: Bytes;
@@ -18,15 +19,15 @@ export type Role = {
 
 export type User = {
   readonly name: string;
-  /** A hash, which the server makes and compares; '': no password fits. */
+  /** A password hash, which the server computes and compares. The empty string matches no password. */
   readonly password: string;
-  /** Sorted. */
+  /** Sorted by name. */
   readonly roles: readonly string[];
-  /** The user has certificates only. */
+  /** True if the user can authenticate only with a certificate. */
   readonly noPassword: boolean;
 };
 
-/** All that there is of users and roles. */
+/** The complete auth state. */
 export type AuthData = {
   readonly enabled: boolean;
   readonly revision: number;
@@ -34,13 +35,13 @@ export type AuthData = {
   readonly roles: readonly Role[];
 };
 
-/** The sender of a request: a user's name, and the revision of users and roles when it was found out. */
+/** The sender of a request: a user name, and the auth revision at which the user was authenticated. */
 export type Asker = { readonly name: string; readonly revision: number };
 
-/** A request that names no user. */
+/** The requester of an unauthenticated request. */
 export const nobody: Asker = { name: '', revision: 0 };
 
-/** Refusals, by etcd's cases. */
+/** Auth errors, one for each of etcd's error cases. */
 export type AuthError =
   | 'authNotEnabled'
   | 'authenticationFailed'
@@ -65,7 +66,7 @@ export type Rights = { readonly [right in Right]: readonly KeyRange[] };
 const both = 2;
 const numbers: { readonly [right in Right]: number } = { read: 0, write: 1 };
 
-/** Permissions taken together: two that touch are as good as one over both. */
+/** Merges permissions into sorted ranges. Adjacent ranges are joined, so a request may span both. */
 export function rightsOf(permissions: readonly Permission[]): Rights {
   const rangesOf = (right: Right): readonly KeyRange[] => {
     const some = permissions.filter(({ permType }) => [numbers[right], both].includes(permType));

@@ -1,4 +1,4 @@
-// The changes of keys: a put and a deletion, alone or in a transaction, and the end of a lease.
+// Write operations on keys: put and delete, alone or in a transaction, and lease revocation.
 import type { MvccError } from '../requests/errors.js';
 import { keyRange } from '../requests/key-range.js';
 import type { KeyRange } from '../requests/key-range.js';
@@ -19,7 +19,7 @@ export function refusalOfPut(keyspace: Keyspace, request: PutRequest): MvccError
   return refusalOfLease(keyspace, request) ?? refusalOfKey(keyspace, request);
 }
 
-/** In a transaction etcd looks for the key first. */
+/** In a transaction, etcd checks the key before the lease. */
 export function refusalOfPutInTxn(keyspace: Keyspace, request: PutRequest): MvccError | undefined {
   return refusalOfKey(keyspace, request) ?? refusalOfLease(keyspace, request);
 }
@@ -33,7 +33,7 @@ export function putKey(keyspace: Keyspace, request: PutRequest, revision: number
   return { header: { revision }, prevKv: prevKv ? before : undefined };
 }
 
-/** Pauses after each `stepsMax` steps. */
+/** Deletes a range of keys, yielding every `stepsMax` steps. */
 export function* deleteKeys(
   keyspace: Keyspace,
   request: DeleteRangeRequest,
@@ -52,7 +52,7 @@ export function* deleteKeys(
   return { header: { revision: keyspace.revision }, deleted, prevKvs };
 }
 
-/** Its keys go with it, in their order. */
+/** Removes a lease and deletes its keys in key order. */
 export function* endLease(
   keyspace: Keyspace,
   id: bigint,
@@ -65,7 +65,7 @@ export function* endLease(
       if (living !== undefined) keyspace.delete(living, revision);
     }
   } else {
-    // To sort so many keys would take longer than to meet them in their order among all others.
+    // With this many keys, scanning the whole index in order is faster than sorting them.
     const options = { revision, stepsMax, lease: id };
     let from: Bytes | undefined = '';
     while (from !== undefined) {
@@ -81,7 +81,7 @@ function refusalOfLease(keyspace: Keyspace, { lease }: PutRequest): MvccError | 
   return isMissing ? 'leaseNotFound' : undefined;
 }
 
-/** An ignored field stays as it is, so the key has to be there. */
+/** `ignoreValue` and `ignoreLease` keep a field of the existing key, so the key must exist. */
 function refusalOfKey(keyspace: Keyspace, request: PutRequest): MvccError | undefined {
   if (!request.ignoreValue && !request.ignoreLease) return undefined;
   return keyspace.index.get(request.key)?.living === undefined ? 'keyNotFound' : undefined;

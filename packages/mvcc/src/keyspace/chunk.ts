@@ -1,18 +1,22 @@
-// Some hundred neighbouring keys with the newest version of each, and sums over those that are not deleted.
+// A chunk of the key index: a few hundred adjacent keys, the latest version of each, and totals
+// over the keys that are not deleted.
 import type { Bytes } from '../requests/requests.js';
 import { Sweep } from './sweep.js';
 import { overheadBytes } from './version.js';
 import type { Version } from './version.js';
 
 export class Chunk {
-  /** Beside the versions, which lie anywhere in memory: a search reads these alone. */
+  /** Stored apart from the versions, which are scattered in memory, so that a search reads only this array. */
   readonly keys: Bytes[];
-  /** The index that may change it; others copy it first. */
+  /** The index that may modify this chunk. Any other index must copy it first. */
   readonly owner: object;
-  /** Undefined where the sweep deleted a key that nobody has written since; none at all where that is so for each. */
+  /**
+   * An element is undefined if `#rangeTombstone` deleted its key and the key has not been written
+   * since. The array is empty if that applies to every key.
+   */
   #versions: (Version | undefined)[];
   #sweep: Sweep | undefined;
-  /** How many keys are as it left them. */
+  /** Number of keys whose latest version is still represented by `#rangeTombstone`. */
   #swept = 0;
   #living = 0;
   #bytes = 0;
@@ -40,39 +44,39 @@ export class Chunk {
     return copy;
   }
 
-  /** The newest version of a key. */
+  /** Returns the latest version of the key in `slot`, which may be a tombstone. */
   versionAt(place: number): Version | undefined {
     return this.#versions[place] ?? this.#sweep?.versionOf(this.keys[place] ?? '');
   }
 
-  /** The same where the key is not deleted. */
+  /** Returns the latest version of the key in `slot`, or undefined if the key is deleted. */
   livingAt(place: number): Version | undefined {
     return this.#versions[place]?.living;
   }
 
-  /** By place, versions that know what the keys were at a revision; those that were deleted by then can be missing. */
+  /** Returns, by slot, versions whose history covers `revision`. Keys that were deleted by then may be missing. */
   versionsAt(revision: number): readonly (Version | undefined)[] {
     if (this.#sweep === undefined || revision >= this.#sweep.modRevision) return this.#versions;
     if (this.#versions.length === 0) return this.#sweep.before;
     return this.keys.map((_, place) => this.versionAt(place));
   }
 
-  /** Some keys are as a sweep left them. */
+  /** True if some keys are still represented by a range tombstone. */
   get isSwept(): boolean {
     return this.#swept > 0;
   }
 
-  /** How many keys are not deleted. */
+  /** Number of keys that are not deleted. */
   get living(): number {
     return this.#living;
   }
 
-  /** How many of them hang on a lease. */
+  /** Number of live keys that are attached to a lease. */
   get leased(): number {
     return this.#leased;
   }
 
-  /** How many keys between two places are not deleted. */
+  /** Counts the live keys in the slots from `start` up to `end`. */
   countIn(start: number, end: number): number {
     if (this.#living === 0) return 0;
     if (this.#living === this.keys.length) return end - start;
@@ -103,7 +107,7 @@ export class Chunk {
     this.#count(version, 1);
   }
 
-  /** Takes out a deleted key. */
+  /** Removes a deleted key from the chunk. */
   remove(place: number): void {
     const [removed] = this.#byPlace().splice(place, 1);
     this.#count(removed, -1);
@@ -111,7 +115,7 @@ export class Chunk {
     this.#forgetSweep();
   }
 
-  /** Moves what comes from a place on to a new chunk. */
+  /** Moves the keys from `slot` onward into a new chunk. */
   splitAt(place: number): Chunk {
     const moved = this.#byPlace().splice(place);
     for (const version of moved) this.#count(version, -1);
@@ -121,8 +125,8 @@ export class Chunk {
   }
 
   /**
-   * Deletes all keys, of which none hangs on a lease, or is as another sweep left it. `writtenBytes` and `supersededBytes` are
-   * bytes.
+   * Deletes all keys with one range tombstone. No key may be attached to a lease, and the chunk
+   * must not already have a range tombstone.
    */
   sweep(revision: number): {
     readonly sweep: Sweep;
@@ -141,13 +145,13 @@ export class Chunk {
     return { sweep, written, superseded };
   }
 
-  /** To be changed. */
+  /** Returns `#versions` with one element per key, ready to be modified. */
   #byPlace(): (Version | undefined)[] {
     if (this.#versions.length === 0) this.#versions = this.keys.map(() => undefined);
     return this.#versions;
   }
 
-  /** It holds what all of them were before. */
+  /** Drops the range tombstone once no key needs it, because it retains the old versions of all keys. */
   #forgetSweep(): void {
     if (this.#swept === 0) this.#sweep = undefined;
   }

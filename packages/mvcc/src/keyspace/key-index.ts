@@ -1,36 +1,36 @@
-// The newest version of each key, in sorted chunks: to find one, to walk through ranges and to count them. A
-// deleted key stays, with its tombstone, until compaction removes it.
+// The latest version of each key, stored in sorted chunks for lookups, range scans and counts. A
+// deleted key stays in the index with its tombstone until compaction removes it.
 import { Chunk } from './chunk.js';
 import type { KeyRange } from '../requests/key-range.js';
 import { isEmptyRange } from '../requests/key-range.js';
 import type { Bytes } from '../requests/requests.js';
 import type { Version } from './version.js';
 
-/** The keys from one place of a chunk to before another. */
+/** The keys of a chunk from slot `start` up to, but not including, slot `end`. */
 export type ChunkPart = {
   readonly chunk: Chunk;
   readonly start: number;
   readonly end: number;
-  /** The chunk to change, which may be a copy. */
+  /** Returns a version of the chunk that may be modified, copying it if necessary. */
   readonly own: () => Chunk;
 };
 
 const chunkKeysMax = 512;
 
 export class KeyIndex {
-  /** None is empty. */
+  /** No chunk is empty. */
   #chunks: Chunk[] = [];
   #owner = {};
-  /** The last search and where it ended: who changes a key has looked for it just before. */
+  /** The key and position of the last search. Cached because a write looks up its key just before it sets it. */
   #sought: Bytes | undefined;
   #at = 0;
   #place = 0;
 
-  /** Another index with this content. Changes of the one are not seen in the other. */
+  /** Returns a copy-on-write copy. Later changes to either index do not affect the other. */
   copy(): KeyIndex {
     const copy = new KeyIndex();
     copy.#chunks = [...this.#chunks];
-    // Neither owns what both have.
+    // Give up ownership, so that both indexes copy a shared chunk before modifying it.
     this.#owner = {};
     return copy;
   }
@@ -39,14 +39,14 @@ export class KeyIndex {
     return this.#find(key) ? this.#chunks[this.#at]?.versionAt(this.#place) : undefined;
   }
 
-  /** `previous` is what `get` gives for the key. */
+  /** `previous` must be the result of `get` for the same key. */
   set(version: Version, before: Version | undefined): void {
     if (version.key !== this.#sought) this.#find(version.key);
     if (before === undefined) this.#insert(version);
     else this.#own(this.#at).replace(this.#place, version);
   }
 
-  /** Takes out a deleted key. */
+  /** Removes a deleted key from the index. */
   remove(key: Bytes): void {
     if (!this.#find(key)) return;
     this.#sought = undefined;
@@ -56,8 +56,8 @@ export class KeyIndex {
   }
 
   /**
-   * Calls `visit` for each key in order with a version that knows what the key was at a revision, until it gives false.
-   * Keys that had been deleted by then can be left out.
+   * Calls `visit` for each key in order, until it returns false, with a version whose history
+   * covers `revision`. Keys that were deleted by then may be skipped.
    */
   walk(range: KeyRange, revision: number, visit: (version: Version) => boolean): void {
     this.eachChunk(range, ({ chunk, start, end }) => {
@@ -70,7 +70,7 @@ export class KeyIndex {
     });
   }
 
-  /** How many keys a walk through the range meets. */
+  /** Counts the keys in the range, including deleted ones. */
   size(range: KeyRange): number {
     let size = 0;
     this.eachChunk(range, ({ start, end }) => {
@@ -80,7 +80,7 @@ export class KeyIndex {
     return size;
   }
 
-  /** How many keys of the range are not deleted, looking at single keys only at its ends. */
+  /** Counts the live keys in the range. Only the first and last chunks need a scan. */
   count(range: KeyRange): number {
     let count = 0;
     this.eachChunk(range, ({ chunk, start, end }) => {
@@ -90,7 +90,7 @@ export class KeyIndex {
     return count;
   }
 
-  /** Calls `visit` with each chunk that has keys of the range until it gives false. */
+  /** Calls `visit` for each chunk that overlaps the range, until it returns false. */
   eachChunk(range: KeyRange, visit: (part: ChunkPart) => boolean): void {
     if (isEmptyRange(range)) return;
     const { from, to } = range;
@@ -107,11 +107,11 @@ export class KeyIndex {
     }
   }
 
-  /** Goes to the place of a key, or to where it would be; gives whether it is there. */
+  /** Seeks to the key, or to where it would be inserted. Returns true if the key exists. */
   #find(key: Bytes): boolean {
     this.#sought = key;
     const last = this.#chunks.at(-1)?.keys;
-    // A snapshot brings keys in order.
+    // Fast path for keys that arrive in order, as they do from a snapshot.
     if (last !== undefined && (last.at(-1) ?? '') < key) {
       this.#at = this.#chunks.length - 1;
       this.#place = last.length;
@@ -123,7 +123,7 @@ export class KeyIndex {
     return keys[this.#place] === key;
   }
 
-  /** The last chunk that begins at or before the key, else the first one. */
+  /** Returns the index of the last chunk that starts at or before `key`, or 0 if there is none. */
   #chunkOf(key: Bytes): number {
     let low = 0;
     let high = this.#chunks.length;
@@ -135,7 +135,7 @@ export class KeyIndex {
     return Math.max(low - 1, 0);
   }
 
-  /** The chunk, which may be changed. */
+  /** Returns the chunk for modification, copying it first unless this index owns it. */
   #own(at: number): Chunk {
     const chunk = this.#chunks[at];
     if (chunk?.owner === this.#owner) return chunk;
@@ -151,13 +151,13 @@ export class KeyIndex {
     chunk.insert(place, version);
     const { length } = chunk.keys;
     if (length <= chunkKeysMax) return;
-    // Keys that come in order fill their chunks.
+    // When appending, split at the end, so that keys inserted in order leave full chunks.
     const moved = chunk.splitAt(place === length - 1 ? place : length >>> 1);
     this.#chunks.splice(at + 1, 0, moved);
   }
 }
 
-/** The first place whose key is not below this one. */
+/** Returns the first slot whose key is not less than `key`. */
 function placeOf(keys: readonly Bytes[], key: Bytes): number {
   let low = 0;
   let high = keys.length;

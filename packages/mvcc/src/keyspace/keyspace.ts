@@ -1,5 +1,6 @@
-// The content of a store: index, log and leases, changed together, with the revisions that can be read. It
-// checks nothing. `revision` of a change is the store's next one, the same for all changes of a request.
+// The content of a store: the key index, revision log and leases, which change together, and the
+// range of readable revisions. It validates nothing. The `revision` of a change must be the store's
+// next revision, and is the same for all changes of one request.
 import type { Chunk } from './chunk.js';
 import { KeyIndex } from './key-index.js';
 import type { ChunkPart } from './key-index.js';
@@ -15,17 +16,20 @@ export class Keyspace {
   #leases = new LeaseBook();
   #revision = 1;
   #compactRevision: number;
-  /** Bytes of all versions that were ever written, and of those that no revision needs any more. */
+  /** Bytes of all versions ever written. `#supersededBytes` counts those that no readable revision needs. */
   #written = 0;
   #superseded = 0;
   #putBytes = 0;
-  /** Places of the log: compaction has done its work up to the one and has to go on to the other. */
+  /**
+   * Log positions. Compaction has freed everything before `#compactedPosition`, and must continue
+   * to `#compactTarget`.
+   */
   #compacted = 0;
   #toCompact = 0;
-  /** The revisions that those who hold compaction let it come to. */
+  /** Each hold keeps compaction from freeing anything past its revision. */
   readonly #holders = new Set<{ readonly revision: number }>();
 
-  /** -1: nothing was compacted yet. */
+  /** A `compactRevision` of -1 means that nothing has been compacted. */
   constructor(compactRevision = -1) {
     this.#compactRevision = compactRevision;
   }
@@ -54,14 +58,14 @@ export class Keyspace {
     return this.#written - this.#superseded + this.leases.size * leaseBytes;
   }
 
-  /** Keys and values of all that was put since the start, or since a snapshot took the place of everything. */
+  /** Total size of the keys and values put since startup or since the last snapshot was restored. */
   get putBytes(): number {
     return this.#putBytes;
   }
 
   /**
-   * Another keyspace with this content, for a change that takes long: what is done there is not seen here until
-   * `commitCopy`. Leases alone are the same for both. Nothing else may change this one meanwhile.
+   * Returns a copy for a long-running write, whose changes stay invisible here until `commitCopy`.
+   * Only the leases are shared. This keyspace must not be modified in the meantime.
    */
   copy(): Keyspace {
     const copy = new Keyspace(this.#compactRevision);
@@ -74,7 +78,7 @@ export class Keyspace {
     return copy;
   }
 
-  /** Takes the changes of a copy, all at once. */
+  /** Adopts all changes of a copy atomically. */
   become(copy: Keyspace): void {
     this.#index = copy.#index;
     this.#log = copy.#log;
@@ -98,13 +102,16 @@ export class Keyspace {
     this.#add(new Version(content, before), before);
   }
 
-  /** `living` is the newest version of its key. */
+  /** `current` must be the latest version of its key. */
   delete(living: Version, revision: number): void {
     const { key } = living;
     this.#add(tombstone(key, revision, living), living);
   }
 
-  /** Deletes the keys of a range that are there, or those of them that hang on a lease. */
+  /**
+   * Deletes the live keys in a range, or only those attached to `options.lease`. Stops after about
+   * `options.stepsMax` steps.
+   */
   deleteRange(range: KeyRange, options: RangeDeletion): DeletedPart {
     let left = options.stepsMax;
     let deleted = 0;
@@ -130,7 +137,7 @@ export class Keyspace {
     return { deleted, next };
   }
 
-  /** About how many steps a deletion of the range takes. */
+  /** Estimates how many steps it takes to delete the range. */
   stepsToDelete(range: KeyRange, seesPairs: boolean): number {
     const options = seesPairs ? { prevKvs: [] } : {};
     let steps = 0;
@@ -142,16 +149,17 @@ export class Keyspace {
     return steps;
   }
 
-  /** All that is not to be read any more is forgotten at once, and freed by `continueCompaction`. */
+  /** Makes older revisions unreadable immediately. `continueCompaction` frees them later. */
   compact(revision: number): void {
     this.#compactRevision = revision;
     this.#toCompact = this.log.find(revision + 1);
     this.#superseded = this.log.supersededBefore(this.#toCompact);
   }
 
-  /** The next change comes `count` revisions later. Those that are left out cannot be read. */
+  /** Advances the revision by `count`. The skipped revisions cannot be read. */
   leaveOut(count: number): void {
-    // Each revision that can be read has a change. No client can ask for the empty key.
+    // Every readable revision needs a change, so write a tombstone for the empty key, which no
+    // client can request.
     this.#add(tombstone('', this.#revision + count, undefined), undefined);
     this.compact(this.#revision);
   }
@@ -160,7 +168,7 @@ export class Keyspace {
     return this.#compacted < this.#toCompact;
   }
 
-  /** Frees what hangs on so many versions at most; true while there is more to do now. */
+  /** Frees the history behind at most `versionsMax` versions. Returns true if more can be freed now. */
   continueCompaction(versionsMax: number): boolean {
     let revision = this.#compactRevision;
     for (const holder of this.#holders) revision = Math.min(revision, holder.revision);
@@ -169,19 +177,19 @@ export class Keyspace {
     for (; this.#compacted < end; this.#compacted += 1) {
       const version = this.log.at(this.#compacted);
       if (version === undefined) continue;
-      // This one or a later one answers for every revision that can still be read.
+      // Every revision that is still readable sees this version or a later one.
       version.forgetPrevious();
       const isGone = version.version === 0 && this.index.get(version.key) === version;
       if (isGone) this.index.remove(version.key);
     }
-    // Watchers may still begin at the compacted revision itself.
+    // Keep the compacted revision itself, because watchers may still start there.
     this.log.dropBefore(Math.min(end, this.log.find(revision)));
     return this.#compacted < free;
   }
 
   /**
-   * Keeps what can be read now until the function that it gives is called. Earlier compactions go on, or those who
-   * read one after the other would hold them up for ever.
+   * Preserves everything that is readable now, until the returned function is called. Earlier
+   * compactions continue. Otherwise a series of overlapping reads could block them forever.
    */
   holdCompaction(revision = this.#compactRevision): () => void {
     const holder = { revision };
@@ -189,7 +197,7 @@ export class Keyspace {
     return () => void this.#holders.delete(holder);
   }
 
-  /** Adds a version from a snapshot, older ones of the same key first. */
+  /** Adds a version from a snapshot. The versions of each key must be loaded oldest first. */
   load(kv: KeyValue): void {
     const before = this.index.get(kv.key);
     const version = new Version(kv, before);
@@ -234,7 +242,7 @@ export class Keyspace {
     this.#record(version, before);
   }
 
-  /** All that a change means outside of the index. */
+  /** Records a change everywhere except in the index: the revision, byte counts, log and leases. */
   #record(version: Version, before: Version | undefined): void {
     const { bytes } = version;
     this.#revision = version.modRevision;
@@ -249,26 +257,25 @@ const leaseBytes = 64;
 export type RangeDeletion = {
   readonly revision: number;
   readonly stepsMax: number;
-  /** Deletes its keys alone. */
+  /** If set, only the keys attached to this lease are deleted. */
   readonly lease?: bigint;
-  /** Gets the pairs that are deleted. */
+  /** If set, receives the deleted key-value pairs. */
   readonly prevKvs?: Version[] | undefined;
 };
 
 export type DeletedPart = {
   readonly deleted: number;
-  /** The key from which it has to go on; undefined: that was all. */
+  /** The key to continue from, or undefined if the deletion is complete. */
   readonly next: Bytes | undefined;
 };
 
 type Wanted = Pick<RangeDeletion, 'lease' | 'prevKvs'>;
 
-/** A deletion finds nothing in this part. */
 function isSpared({ chunk, start, end }: ChunkPart, { lease }: Wanted): boolean {
   return start === end || chunk.living === 0 || (lease !== undefined && chunk.leased === 0);
 }
 
-/** The whole chunk goes, and nobody has to look at its keys. */
+/** True if the whole chunk can be deleted with a range tombstone, without visiting its keys. */
 function canSweep({ chunk, start, end }: ChunkPart, { lease, prevKvs }: Wanted): boolean {
   const isWhole = end - start === chunk.keys.length && chunk.living >= sweptLeast;
   return (
@@ -276,8 +283,8 @@ function canSweep({ chunk, start, end }: ChunkPart, { lease, prevKvs }: Wanted):
   );
 }
 
-/** Fewer keys take less memory with tombstones of their own. */
+/** For fewer keys, individual tombstones use less memory. */
 const sweptLeast = 32;
 
-/** A sweep takes about as long as the deletion of so many single keys. */
+/** Deleting a chunk in bulk takes about as long as deleting this many single keys. */
 const stepsPerSweep = 8;

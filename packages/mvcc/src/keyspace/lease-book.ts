@@ -1,11 +1,11 @@
-// Leases and the keys that hang on them. The server knows when one is over.
+// Leases and their attached keys. The server, not the store, decides when a lease expires.
 import type { Bytes } from '../requests/requests.js';
 
 export type Lease = {
   readonly id: bigint;
-  /** Seconds, as granted. */
+  /** The TTL in seconds, as granted. */
   readonly grantedTtl: number;
-  /** The place in the server's log of the last renewal; 0 before any. */
+  /** The index in the server's log of the last renewal, or 0 if there was none. */
   readonly renewedAt: number;
   readonly keys: ReadonlySet<Bytes>;
 };
@@ -35,14 +35,14 @@ export class LeaseBook {
     this.#leases.delete(id);
   }
 
-  /** False: there is no such lease. */
+  /** Returns false if the lease does not exist. */
   renew(id: bigint, at: number): boolean {
     const lease = this.#leases.get(id);
     if (lease !== undefined) lease.renewedAt = at;
     return lease !== undefined;
   }
 
-  /** The key hangs on the one lease from now on, and no longer on the other; 0n is none. */
+  /** Moves a key from one lease to another. 0n means no lease. */
   move(key: Bytes, from: bigint, to: bigint): void {
     if (from === to) return;
     if (from !== 0n) this.#leases.get(from)?.keys.delete(key);

@@ -1,14 +1,15 @@
-// Long readings are generators that pause after a number of steps, so that others get their turn. What they
-// read does not change meanwhile: versions never do, and compaction frees nothing between two parts.
+// Long operations are generators that yield after a number of steps, so that other work can run.
+// The data that they read does not change meanwhile, because versions are immutable and compaction
+// is held back.
 import type { Keyspace } from './keyspace.js';
 
-/** Work in parts, with a result at its end. */
+/** A computation that yields between batches of work and finally returns a `Value`. */
 export type Parts<Value> = Generator<undefined, Value>;
 
-/** Between two pauses: about a millisecond. */
+/** The number of steps between two yields, which takes about a millisecond. */
 export const stepsMaxByDefault = 5000;
 
-/** Counts the steps of a reading, through all its loops. */
+/** Counts the steps of an operation across all of its loops. */
 export class Pace {
   readonly #stepsMax: number;
   #left: number;
@@ -18,7 +19,7 @@ export class Pace {
     this.#left = stepsMax;
   }
 
-  /** One more step is done. True: it is time to pause. */
+  /** Counts one step. Returns true if it is time to yield. */
   step(): boolean {
     this.#left -= 1;
     if (this.#left > 0) return false;
@@ -27,14 +28,17 @@ export class Pace {
   }
 }
 
-/** Goes through all parts at once. */
+/** Runs an incremental computation to the end without pausing. */
 export function finished<Value>(parts: Parts<Value>): Value {
   let part = parts.next();
   while (part.done !== true) part = parts.next();
   return part.value;
 }
 
-/** Compaction leaves what can be read now, from the first pause to the last part. */
+/**
+ * Runs `task`, and keeps compaction from freeing currently readable revisions from its first yield
+ * until it ends.
+ */
 export function* holdingCompaction<Value>(keyspace: Keyspace, parts: Parts<Value>): Parts<Value> {
   let part = parts.next();
   if (part.done === true) return part.value;

@@ -1,5 +1,6 @@
-// Reads a range at a revision: find and filter, sort, cut, in this order. A long range is read in parts while
-// others write; `currentRevision` is the revision that was the newest one when the reading began.
+// Reads a range at a revision. It filters, sorts and then applies the limit. A long range is read
+// incrementally while writes continue. `currentRevision` is the store's revision when the read
+// started.
 import { keyRange } from '../requests/key-range.js';
 import type { Keyspace } from './keyspace.js';
 import { Pace, finished, stepsMaxByDefault } from './pace.js';
@@ -9,14 +10,14 @@ import { walkInParts } from './walk.js';
 import { sortedInParts } from './sorting.js';
 import type { KeyValue, RangeRequest, RangeResponse } from '../requests/requests.js';
 
-/** The revision of the request can be read. */
+/** The caller must have checked that the requested revision is readable. */
 export function readRange(keyspace: Keyspace, request: RangeRequest): RangeResponse {
   const { revision } = keyspace;
   if (request.rangeEnd === '') return readKey(keyspace, request, revision);
   return finished(rangeInParts(keyspace, request, revision, new Pace(stepsMaxByDefault)));
 }
 
-/** The same at a revision that stays, whatever is written between the parts. */
+/** Like `readRange`, but incremental. The result is unaffected by concurrent writes. */
 export function* rangeInParts(
   keyspace: Keyspace,
   request: RangeRequest,
@@ -49,7 +50,7 @@ function readKey(keyspace: Keyspace, request: RangeRequest, newest: number): Ran
 
 type Found = { readonly kvs: readonly KeyValue[]; readonly count: number };
 
-/** The first pairs that pass the filters, `kvsMax` at most, and how many keys the range has. */
+/** Returns the first `kvsMax` pairs that pass the filters, and the total number of keys in the range. */
 function* find(
   keyspace: Keyspace,
   request: RangeRequest,
@@ -63,7 +64,7 @@ function* find(
   const range = keyRange(request.key, request.rangeEnd);
   const kvs: KeyValue[] = [];
   let count = 0;
-  /** The index knows how many there are now. Before that each key has to be looked at. */
+  /** The index can count the keys only at the current revision. For an older one, every key must be visited. */
   const isCounted = (): boolean => kvs.length >= kvsMax && revision === keyspace.revision;
   const visit = (version: Version): boolean => {
     const kv = version.at(revision);
@@ -95,7 +96,7 @@ function passes(request: RangeRequest, kv: KeyValue): boolean {
   );
 }
 
-/** Keys with equal values of the target stay in the order of keys, also in a descending one. */
+/** Ties stay in ascending key order, even in a descending sort. */
 function* sorted(
   request: RangeRequest,
   kvs: readonly KeyValue[],

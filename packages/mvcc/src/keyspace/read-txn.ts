@@ -1,4 +1,4 @@
-// A transaction that only reads, at one revision and in parts: others write meanwhile.
+// Runs a read-only transaction incrementally at one revision, while writes continue.
 import type { Keyspace } from './keyspace.js';
 import type { Pace, Parts } from './pace.js';
 import { rangeInParts } from './range.js';

@@ -1,14 +1,14 @@
-// All versions in the order in which they were written, for watchers, compaction and snapshots. Places
-// count from the first version ever and stay valid when the oldest ones are dropped, block by block.
+// All versions in write order, for watchers, compaction and snapshots. Positions count from the
+// first version ever written, and stay valid when the oldest blocks are dropped.
 import type { Sweep } from './sweep.js';
 import type { Version } from './version.js';
 
-/** Versions, or the tombstones of a sweep, from a place on. */
+/** Consecutive versions, or the tombstones of one range tombstone, starting at position `start`. */
 type Block = {
   readonly start: number;
   readonly versions: Version[];
   readonly sweep: Sweep | undefined;
-  /** For each version, and for a sweep as a whole: the bytes of all that it and those before it made superfluous. */
+  /** Running total of superseded bytes after each version. A range tombstone has a single entry. */
   readonly superseded: number[];
 };
 
@@ -18,10 +18,10 @@ export class RevisionLog {
   #blocks: Block[] = [];
   #end = 0;
   #superseded = 0;
-  /** Places are mostly asked for one after the other. */
+  /** The last block accessed, because positions are mostly read sequentially. */
   #recent: Block | undefined;
 
-  /** Another log with this content. What is added to the one is not in the other. */
+  /** Returns a copy. Later additions to either log do not affect the other. */
   copy(): RevisionLog {
     const copy = new RevisionLog();
     copy.#blocks = this.#blocks.slice(0, -1);
@@ -35,17 +35,17 @@ export class RevisionLog {
     return copy;
   }
 
-  /** The first place. */
+  /** The first position in the log. */
   get start(): number {
     return this.#blocks[0]?.start ?? this.#end;
   }
 
-  /** The place behind the last one. */
+  /** The position after the last version. */
   get end(): number {
     return this.#end;
   }
 
-  /** `superseded`: bytes that nobody needs any more once this version's revision is compacted. */
+  /** `superseded` is the number of bytes that become unnecessary once this version's revision is compacted. */
   push(version: Version, superseded: number): void {
     let block = this.#blocks.at(-1);
     if (block?.sweep !== undefined || (block?.versions.length ?? blockLength) >= blockLength) {
@@ -57,7 +57,7 @@ export class RevisionLog {
     this.#end += 1;
   }
 
-  /** All tombstones of a sweep. */
+  /** Appends all tombstones of a bulk deletion. */
   pushSweep(sweep: Sweep, superseded: number): void {
     this.#superseded += superseded;
     this.#begin(sweep).superseded.push(this.#superseded);
@@ -71,14 +71,14 @@ export class RevisionLog {
       : block.sweep.at(place - block.start);
   }
 
-  /** The bytes that the versions before a place, which begins a revision, made superfluous. */
+  /** Returns the bytes superseded by the versions before `position`, which must be the start of a revision. */
   supersededBefore(place: number): number {
     const block = this.#blockOf(place - 1);
     if (block === undefined) return 0;
     return block.superseded[block.sweep === undefined ? place - 1 - block.start : 0] ?? 0;
   }
 
-  /** The first place whose version is of this revision or a later one. */
+  /** Returns the first position whose version has this revision or a later one. */
   find(revision: number): number {
     let low = this.start;
     let high = this.#end;
@@ -90,7 +90,7 @@ export class RevisionLog {
     return low;
   }
 
-  /** Forgets what stands before a place, as far as whole blocks go. */
+  /** Drops the blocks that end before `position`. */
   dropBefore(place: number): void {
     this.#recent = undefined;
     this.#blocks.splice(0, Math.max(this.#indexOf(place), 0));
@@ -114,7 +114,7 @@ export class RevisionLog {
     return this.#recent;
   }
 
-  /** The last block that begins at or before a place; -1: it was dropped. */
+  /** Returns the index of the last block that starts at or before `position`, or -1 if that block was dropped. */
   #indexOf(place: number): number {
     let low = 0;
     let high = this.#blocks.length;

@@ -1,12 +1,12 @@
-// Sorts any number of elements in parts: short runs by the engine, which are then merged two by two.
+// An incremental merge sort. Short runs are sorted natively and then merged pairwise.
 import type { Pace, Parts } from './pace.js';
 
 type Compare<One> = (a: One, b: One) => number;
 
-/** Some milliseconds of work. */
+/** A run of this length takes a few milliseconds to sort. */
 const runLength = 4096;
 
-/** Equal elements keep their order. */
+/** The sort is stable. */
 export function* sortedInParts<One>(
   all: readonly One[],
   compare: Compare<One>,

@@ -1,17 +1,20 @@
-// Neighbouring keys that were deleted together. Their tombstones are made when somebody looks at them, so that the
-// deletion itself takes no time for each key.
+// Represents the deletion of a run of adjacent keys. Individual tombstones are created lazily, so
+// the deletion itself takes no time per key.
 import type { Bytes } from '../requests/requests.js';
 import { tombstone } from './version.js';
 import type { Version } from './version.js';
 
 export class Sweep {
   readonly modRevision: number;
-  /** How many tombstones it stands for. */
+  /** Number of keys deleted. */
   readonly count: number;
   readonly #tombstones: Version[] = [];
-  /** The newest version of each key in their order: at first those from before. */
+  /**
+   * The latest version of each key, in key order. Until `#materialize` runs, these are the versions
+   * from before the deletion.
+   */
   #versions: readonly Version[];
-  /** Tombstones by their places among the versions, made before all others. */
+  /** Tombstones that `versionOf` created ahead of the others, keyed by slot. */
   readonly #early = new Map<number, Version>();
   #isMade = false;
 
@@ -21,7 +24,7 @@ export class Sweep {
     this.modRevision = revision;
   }
 
-  /** The newest version of a key. The tombstones of others are not made for it. */
+  /** Returns the latest version of one key, without creating tombstones for the other keys. */
   versionOf(key: Bytes): Version | undefined {
     let place = 0;
     let end = this.#versions.length;
@@ -37,12 +40,12 @@ export class Sweep {
     return deletion;
   }
 
-  /** Versions that know what the keys were before. */
+  /** Versions whose history covers the revisions before the deletion. */
   get before(): readonly Version[] {
     return this.#versions;
   }
 
-  /** One of the tombstones, in the order of their keys. */
+  /** Returns the tombstone at `slot`, in key order. */
   at(place: number): Version | undefined {
     this.#make();
     return this.#tombstones[place];

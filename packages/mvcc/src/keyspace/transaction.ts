@@ -1,5 +1,6 @@
-// Transactions in three steps: decide which way each compare sends it, nested ones included, on the store
-// as it is; refuse whatever on that way cannot be done; then do all of it.
+// Runs transactions in three steps. First, evaluate the comparisons, including nested ones, against
+// the current store to choose the branches. Then validate the chosen operations. Finally, execute
+// them all.
 import { deleteKeys, putKey, refusalOfPutInTxn } from './changes.js';
 import type { ChangeInParts } from './changes.js';
 import type { MvccError } from '../requests/errors.js';
@@ -22,13 +23,13 @@ export type Plan = {
   readonly succeeded: boolean;
   readonly steps: readonly Step[];
 };
-/** A nested transaction has its plan. */
+/** `nested` is the plan of a nested transaction. */
 type Step = { readonly operation: RequestOp; readonly nested: Plan | undefined };
 
-/** Comparisons and operations of a transaction that is done at once. */
+/** Maximum number of comparisons and operations in a transaction that takes the fast path. */
 const shortMax = 16;
 
-/** At a revision that stays, whatever is written between the parts. */
+/** Chooses the branches by evaluating the comparisons at `revision`, unaffected by concurrent writes. */
 export function* planInParts(
   keyspace: Keyspace,
   request: TxnRequest,
@@ -50,7 +51,10 @@ export function* planInParts(
   return { succeeded, steps };
 }
 
-/** Clients and Kubernetes mostly send such a one: it compares, puts and reads a few single keys. */
+/**
+ * True if the transaction only compares, puts and reads a few single keys, as most from clients and
+ * Kubernetes do.
+ */
 export function isShort({ compare, success, failure }: TxnRequest): boolean {
   return (
     compare.length + success.length + failure.length <= shortMax &&
@@ -60,7 +64,7 @@ export function isShort({ compare, success, failure }: TxnRequest): boolean {
   );
 }
 
-/** The three steps for a short one, without parts: their generators would cost more than its work. */
+/** Runs a short transaction without generators, which would cost more than the work itself. */
 export function runShort(keyspace: Keyspace, request: TxnRequest): TxnResponse | MvccError {
   const { revision } = keyspace;
   const succeeded = request.compare.every((compare) => holdsForKey(keyspace, compare, revision));
@@ -85,10 +89,10 @@ function isOfOneKey({ rangeEnd }: Pick<Compare, 'rangeEnd'>): boolean {
   return rangeEnd === '';
 }
 
-/** The revisions of a store when a request came. */
+/** The store's revisions at the time a request arrived. */
 type Revisions = Pick<Keyspace, 'revision' | 'compactRevision'>;
 
-/** The first fault on the way of the plan: those of puts come before those of reads. */
+/** Returns the first error in the plan. Errors of puts take precedence over errors of reads. */
 export function refusalOfPlan(
   keyspace: Keyspace,
   plan: Plan,
@@ -102,13 +106,13 @@ export function refusalOfPlan(
   );
 }
 
-/** Reads of a transaction may name any revision that can be read, and 0 for the newest. */
+/** A read may specify any readable revision, or 0 for the current one. */
 export function refusalOfRevision(revisions: Revisions, revision: number): MvccError | undefined {
   if (revision > revisions.revision) return 'futureRevision';
   return revision !== 0 && revision < revisions.compactRevision ? 'compacted' : undefined;
 }
 
-/** Operations and the keys that they may meet, as far as `workMax`. */
+/** Counts the plan's operations and the keys that they may touch. Stops counting past `workMax`. */
 export function workOf(keyspace: Keyspace, plan: Plan, most: number): number {
   let work = 0;
   for (const { operation, nested } of plan.steps) {
@@ -126,7 +130,7 @@ export function workOf(keyspace: Keyspace, plan: Plan, most: number): number {
   return work;
 }
 
-/** `revision` is that of its changes, if there are any. */
+/** Executes a plan. Any changes are written at `options.revision`. */
 export function* runPlanInParts(
   keyspace: Keyspace,
   plan: Plan,
@@ -155,14 +159,14 @@ export function* runPlanInParts(
   return { header: { revision: keyspace.revision }, succeeded: plan.succeeded, responses };
 }
 
-/** It only reads, whichever way it goes. */
+/** True if no branch of the transaction writes. */
 export function isReadOnly(request: TxnRequest): boolean {
   return everyOperation(request, ({ requestPut, requestDeleteRange }) => {
     return requestPut === undefined && requestDeleteRange === undefined;
   });
 }
 
-/** It only reads, and none of its reads has to be up to date. */
+/** True if the transaction only reads, and all of its reads are serializable. */
 export function isSerializable(request: TxnRequest): boolean {
   return everyOperation(request, ({ requestRange, requestTxn }) => {
     return requestTxn !== undefined || requestRange?.serializable === true;
@@ -188,7 +192,7 @@ function firstFault(
   return undefined;
 }
 
-/** Every key of the range has to match; an empty range is one key that does not exist. */
+/** Every key in the range must match. A range without keys is compared like a single missing key. */
 function* holds(
   keyspace: Keyspace,
   compare: Compare,

@@ -1,20 +1,20 @@
-// One version of a key. It is the pair that answers and events hand out, and knows the version before
-// it; nothing of it changes but that compaction cuts off what came before.
+// One version of a key, linked to the previous version. Responses and events return it directly as
+// the key-value pair. It is immutable, except that compaction cuts the link.
 import type { Bytes, KeyValue } from '../requests/requests.js';
 
 export class Version implements KeyValue {
   readonly key: Bytes;
   readonly createRevision: number;
   readonly modRevision: number;
-  /** 0: a tombstone, which says that the key was deleted. */
+  /** 0 marks a tombstone, which records that the key was deleted. */
   readonly version: number;
   readonly value: Bytes;
   readonly lease: bigint;
-  /** Private to the engine too, so that nobody who compares or prints a pair meets its history. */
+  /** A `#private` field, so that comparing or printing a pair does not traverse its history. */
   #previous: Version | undefined;
 
   constructor(kv: KeyValue, previous: Version | undefined) {
-    // One string for all versions of a key.
+    // Share one key string among all versions.
     this.key = previous?.key ?? kv.key;
     this.createRevision = kv.createRevision;
     this.modRevision = kv.modRevision;
@@ -28,12 +28,15 @@ export class Version implements KeyValue {
     return this.#previous;
   }
 
-  /** About what it takes in memory, and the same on every member. */
+  /** Approximate memory use, which is the same on every member. */
   get bytes(): number {
     return this.key.length + this.value.length + overheadBytes;
   }
 
-  /** The key as it was at a revision, which must not be compacted; undefined: there was none. */
+  /**
+   * Returns the key's version at `revision`, or undefined if the key did not exist then. `revision`
+   * must not be compacted.
+   */
   at(revision: number): Version | undefined {
     let version: Version | undefined = this.#previous;
     if (this.modRevision <= revision) return this.living;
@@ -41,6 +44,7 @@ export class Version implements KeyValue {
     return version?.living;
   }
 
+  /** This version, or undefined if it is a tombstone. */
   get living(): Version | undefined {
     return this.version === 0 ? undefined : this;
   }
@@ -50,10 +54,10 @@ export class Version implements KeyValue {
   }
 }
 
-/** Of each version, beside its key and value. */
+/** Memory overhead of a version, excluding its key and value. */
 export const overheadBytes = 128;
 
-/** `previous` is the newest version of the key. */
+/** `previous` must be the latest version of the key. */
 export function tombstone(key: Bytes, modRevision: number, previous: Version | undefined): Version {
   return new Version(
     { key, createRevision: 0, modRevision, version: 0, value: '', lease: 0n },

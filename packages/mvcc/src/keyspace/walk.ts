@@ -1,12 +1,12 @@
-// Walks through a range of keys in parts. Keys that come meanwhile are visited if they lie ahead; their versions
-// tell by their revisions that they are later ones.
+// Walks a range of keys incrementally. Keys added meanwhile are visited if they are ahead of the
+// cursor, and their revisions identify them as newer.
 import type { KeyRange } from '../requests/key-range.js';
 import type { Bytes } from '../requests/requests.js';
 import type { KeyIndex } from './key-index.js';
 import type { Pace, Parts } from './pace.js';
 import type { Version } from './version.js';
 
-/** As the `walk` of the index. */
+/** An incremental form of `KeyIndex.walk`. */
 export function* walkInParts(
   index: KeyIndex,
   { from, to }: KeyRange,
@@ -17,7 +17,7 @@ export function* walkInParts(
   let next: Bytes | undefined = from;
   while (next !== undefined) {
     const rest = { from: next, to };
-    // The compiler does not see that the visit changes it.
+    // The cast prevents narrowing, because the compiler cannot see that the callback assigns `next`.
     next = undefined as Bytes | undefined;
     index.walk(rest, revision, (version) => {
       if (!visit(version)) return false;

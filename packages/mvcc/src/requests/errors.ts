@@ -1,5 +1,5 @@
-// Refusals, by etcd's cases. They are values: the server knows code and text of each. Only a damaged
-// snapshot throws.
+// The store's errors, one for each of etcd's error cases. They are return values, which the server
+// maps to status codes and messages. Only a damaged snapshot throws.
 
 export type MvccError =
   | 'compacted'
@@ -25,7 +25,7 @@ export function refused<Why = MvccError>(error: Why): Refused<Why> {
   return { ok: false, error };
 }
 
-/** `E_SNAPSHOT_DAMAGED`: the bytes are not a whole snapshot of a version that this code reads. */
+/** Thrown if the data is not a complete snapshot in a supported version. */
 export class MvccSnapshotError extends Error {
   readonly code = 'E_SNAPSHOT_DAMAGED';
 

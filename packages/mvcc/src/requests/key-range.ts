@@ -1,13 +1,14 @@
-// Ranges of keys as requests name them: one key, a half-open range, or everything from a key on.
+// Key ranges as requests specify them: a single key, a half-open interval, or all keys from a given
+// key onward.
 import type { Bytes } from './requests.js';
 
 export type KeyRange = {
   readonly from: Bytes;
-  /** The first key behind the range; undefined: there is no end. */
+  /** The exclusive end of the range, or undefined if the range is unbounded. */
   readonly to: Bytes | undefined;
 };
 
-/** The `rangeEnd` that means "from this key on". */
+/** The `rangeEnd` that selects all keys from `key` onward. */
 export const openEnd: Bytes = '\0';
 
 export function keyRange(key: Bytes, rangeEnd: Bytes): KeyRange {
@@ -23,7 +24,7 @@ export function isEmptyRange({ from, to }: KeyRange): boolean {
   return to !== undefined && to <= from;
 }
 
-/** Both sorted and without overlap; so is what comes out. */
+/** Merges two lists of ranges into one that is sorted and has no overlaps. */
 export function unionOf(some: readonly KeyRange[], more: readonly KeyRange[]): KeyRange[] {
   const all = [...some, ...more].sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0));
   const union: KeyRange[] = [];
@@ -35,12 +36,15 @@ export function unionOf(some: readonly KeyRange[], more: readonly KeyRange[]): K
   return union;
 }
 
-/** `ranges` are sorted and do not overlap. */
+/** `ranges` must be sorted and must not overlap. */
 export function isInUnion(ranges: readonly KeyRange[], key: Bytes): boolean {
   return rangeWith(ranges, key) !== undefined;
 }
 
-/** Is every key of `range` in one of `ranges`? They are a union, of which no two parts touch. */
+/**
+ * True if `ranges` contain every key of the given range. They must come from `unionRanges`, so that
+ * no two are adjacent.
+ */
 export function isCovered(ranges: readonly KeyRange[], { from, to }: KeyRange): boolean {
   const range = rangeWith(ranges, from);
   if (range === undefined) return false;

@@ -1,6 +1,6 @@
-// The requests and answers of the store, field by field as in etcd's .proto files. Bytes are latin1 text,
-// one character a byte: it compares bytewise with `<` and works as a key of a Map. Fields that a request
-// leaves out are zero, empty or false, as on the wire.
+// The store's requests and responses, with the same fields as in etcd's .proto files. Bytes are
+// latin1 strings with one character per byte, so they compare bytewise with `<` and work as Map
+// keys. Omitted fields are zero, empty or false, as on the wire.
 
 export type Bytes = string;
 
@@ -10,7 +10,7 @@ export type KeyValue = {
   readonly modRevision: number;
   readonly version: number;
   readonly value: Bytes;
-  /** 0n: none. */
+  /** 0n means no lease. */
   readonly lease: bigint;
 };
 
@@ -54,7 +54,7 @@ export type Compare = {
   readonly target: number;
   readonly key: Bytes;
   readonly rangeEnd: Bytes;
-  /** Only the one that `target` names counts. */
+  /** Of the following fields, only the one that `target` selects is compared. */
   readonly version: number;
   readonly createRevision: number;
   readonly modRevision: number;
@@ -62,7 +62,7 @@ export type Compare = {
   readonly lease: bigint;
 };
 
-/** One of them; none is an operation without content. */
+/** At most one field is set. With none, the operation is empty. */
 export type RequestOp = {
   readonly requestRange?: RangeRequest | undefined;
   readonly requestPut?: PutRequest | undefined;
@@ -76,7 +76,7 @@ export type TxnRequest = {
   readonly failure: readonly RequestOp[];
 };
 
-/** Inside a transaction an answer has only the revision; the server adds who it is. */
+/** The store sets only the revision. The server adds the fields that identify it. */
 export type Header = { readonly revision: number };
 
 export type RangeResponse = {
@@ -102,35 +102,35 @@ export type ResponseOp = {
 };
 
 export type TxnResponse = {
-  /** Its revision is 0 in a nested transaction. */
+  /** In a nested transaction, the header's revision is 0. */
   readonly header: Header;
   readonly succeeded: boolean;
   readonly responses: readonly ResponseOp[];
 };
 
 export type Event = {
-  /** 0 put, 1 delete; of a delete `kv` has the key and the mod revision only. */
+  /** 0 is put and 1 is delete. For a delete, `kv` has only the key and the mod revision. */
   readonly type: 0 | 1;
   readonly kv: KeyValue;
   readonly prevKv: KeyValue | undefined;
 };
 
-/** `physical`: the answer waits until the old revisions are gone. */
+/** With `physical`, the response waits until the old revisions have been freed. */
 export type CompactionRequest = { readonly revision: number; readonly physical: boolean };
-/** Compaction, LeaseRevoke and others that answer nothing else. */
+/** The response to Compaction, LeaseRevoke and other calls that return only a header. */
 export type HeaderResponse = { readonly header: Header };
 
 export type HashKvRequest = { readonly revision: number };
 export type HashKvResponse = {
   readonly header: Header;
   readonly hash: number;
-  /** -1: nothing was compacted yet. */
+  /** -1 if nothing has been compacted. */
   readonly compactRevision: number;
-  /** Up to which it goes. */
+  /** The last revision that the hash covers. */
   readonly hashRevision: number;
 };
 
-/** `ttl` in seconds; 0n lets the server pick an id. */
+/** `ttl` is in seconds. An `id` of 0n lets the server choose one. */
 export type LeaseGrantRequest = { readonly ttl: number; readonly id: bigint };
 export type LeaseGrantResponse = {
   readonly header: Header;
@@ -141,14 +141,14 @@ export type LeaseGrantResponse = {
 export type LeaseRevokeRequest = { readonly id: bigint };
 
 export type LeaseKeepAliveRequest = { readonly id: bigint };
-/** `ttl` 0: there is no such lease. */
+/** A `ttl` of 0 means that the lease does not exist. */
 export type LeaseKeepAliveResponse = LeaseGrantResponse;
 
 export type LeaseTimeToLiveRequest = { readonly id: bigint; readonly keys: boolean };
 export type LeaseTimeToLiveResponse = {
   readonly header: Header;
   readonly id: bigint;
-  /** Seconds left, rounded down; -1: there is no such lease. */
+  /** Remaining seconds, rounded down, or -1 if the lease does not exist. */
   readonly ttl: number;
   readonly grantedTtl: number;
   readonly keys: readonly Bytes[];
@@ -162,18 +162,18 @@ export type LeaseLeasesResponse = {
 export type WatchCreateRequest = {
   readonly key: Bytes;
   readonly rangeEnd: Bytes;
-  /** 0: from the next change on. */
+  /** 0 starts the watch at the next change. */
   readonly startRevision: number;
   readonly progressNotify: boolean;
-  /** Event types that are left out: 0 put, 1 delete. */
+  /** Event types to omit: 0 is put and 1 is delete. */
   readonly filters: readonly number[];
   readonly prevKv: boolean;
-  /** 0 lets the server pick one. */
+  /** 0 lets the server choose the ID. */
   readonly watchId: number;
   readonly fragment: boolean;
 };
 
-/** One of them; none is ignored. */
+/** At most one field is set. A request with none is ignored. */
 export type WatchRequest = {
   readonly createRequest?: WatchCreateRequest | undefined;
   readonly cancelRequest?: { readonly watchId: number } | undefined;

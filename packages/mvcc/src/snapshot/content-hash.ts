@@ -1,5 +1,5 @@
-// A hash of all that can be read up to a revision, to find members that have diverged. The hashes of the
-// versions are added up, so it does not matter in which order a store comes to them.
+// Hashes everything that is readable up to a revision, to detect diverged members. The hashes of
+// the versions are summed, so the order in which they are visited does not matter.
 import { ByteWriter } from '@corral/store/bytes';
 import { ContentWalk } from './content-walk.js';
 import { hash32 } from './hash32.js';
@@ -7,7 +7,7 @@ import type { Keyspace } from '../keyspace/keyspace.js';
 import { writeHead, writeVersion } from './snapshot-format.js';
 import type { Version } from '../keyspace/version.js';
 
-/** Yields after so many versions, so that others get their turn; compaction leaves what it reads. */
+/** Yields every `versionsMax` versions so that other work can run, and holds back compaction meanwhile. */
 export function* contentHash(
   keyspace: Keyspace,
   revision: number,

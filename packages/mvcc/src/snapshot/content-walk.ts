@@ -1,11 +1,12 @@
-// Walks through every version that some revision from the compacted one to the present one shows, in
-// slices, while new versions are written. Nothing needs to be copied: versions do not change, later ones
-// are told by their revision, and later compactions free nothing while a walk is under way.
+// Incrementally visits every version that is visible at some revision from the compacted one to the
+// current one, while writes continue. Nothing is copied: versions are immutable, newer ones are
+// recognized by their revision, and later compactions are held back during the walk. There are two
+// phases:
 //
-//   1. The index, for keys that did not change since the compacted revision.
-//   2. The log from there on. The first change of a key is preceded by what the key was before.
+//   1. The index, for keys that have not changed since the compacted revision.
+//   2. The log from that revision on. A key's first change is preceded by its earlier version.
 //
-// So each version comes once, and behind those of the same key that are older.
+// Each version is therefore visited once, after all older versions of its key.
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Bytes } from '../requests/requests.js';
 import type { Version } from '../keyspace/version.js';
@@ -14,7 +15,7 @@ export class ContentWalk {
   readonly revision: number;
   readonly compactRevision: number;
   readonly #keyspace: Keyspace;
-  /** Undefined behind the last one. */
+  /** Undefined once the index phase has finished. */
   #nextKey: Bytes | undefined = '';
   #place: number;
   readonly #end: number;
@@ -23,15 +24,15 @@ export class ContentWalk {
     this.revision = revision;
     this.compactRevision = keyspace.compactRevision;
     this.#keyspace = keyspace;
-    // Before the first compaction the log has everything.
+    // Before the first compaction, the log contains every version.
     if (this.compactRevision <= 1) this.#nextKey = undefined;
     this.#place = keyspace.log.find(this.compactRevision);
     this.#end = keyspace.log.find(revision + 1);
   }
 
   /**
-   * Goes on until `visit` gives false. It is called without a version for a key that has none to show
-   * here. False: that was all.
+   * Continues the walk until `visit` returns false. `visit` is called without a version for keys
+   * that the index phase skips. Returns false when the walk is complete.
    */
   continue(visit: (version?: Version) => boolean): boolean {
     return this.#walkIndex(visit) || this.#walkLog(visit);
@@ -67,7 +68,10 @@ export class ContentWalk {
     return this.#place < this.#end;
   }
 
-  /** The pair that the compacted revision shows, at its first change since. */
+  /**
+   * If `version` is its key's first change after the compacted revision, returns the older version
+   * that is visible at that revision.
+   */
   #before(version: Version): Version | undefined {
     if (version.modRevision <= this.compactRevision) return undefined;
     const before = version.previous?.living;

@@ -1,17 +1,17 @@
-// The content of another v3 store, such as etcd's database, as a keyspace of this one.
+// Imports the content of another v3 store, such as an etcd database, into a keyspace.
 import { Keyspace } from '../keyspace/keyspace.js';
 import type { Bytes, KeyValue } from '../requests/requests.js';
 
 export type ForeignContent = {
-  /** Below it each key has its newest version alone; 0: the history is whole. */
+  /** Below this revision, only the latest version of each key counts. 0 means that the history is complete. */
   readonly compactRevision: number;
-  /** In the order of the changes. Those with version 0 are deletions. */
+  /** In write order. A `version` of 0 marks a deletion. */
   readonly versions: Iterable<KeyValue>;
   readonly leases: readonly { readonly id: bigint; readonly grantedTtl: number }[];
 };
 
 export function keyspaceOf({ compactRevision, versions, leases }: ForeignContent): Keyspace {
-  /** Before the history; a compaction that was cut off leaves more than one version of a key. */
+  /** The latest version of each key before the compacted revision. An interrupted compaction can leave several. */
   const old = new Map<Bytes, KeyValue>();
   const history: KeyValue[] = [];
   for (const kv of versions) {
@@ -19,7 +19,7 @@ export function keyspaceOf({ compactRevision, versions, leases }: ForeignContent
     else if (kv.version === 0) old.delete(kv.key);
     else old.set(kv.key, kv);
   }
-  // etcd drops deletions at the revision of a compaction; here each revision has a change.
+  // etcd drops deletions at the compacted revision, but this store needs a change in every revision.
   if (compactRevision > 1 && history[0]?.modRevision !== compactRevision) {
     history.unshift(deletionOfNothing(compactRevision));
   }
@@ -31,7 +31,7 @@ export function keyspaceOf({ compactRevision, versions, leases }: ForeignContent
   return keyspace;
 }
 
-/** No client can ask for the empty key. */
+/** A tombstone for the empty key, which no client can request. */
 function deletionOfNothing(modRevision: number): KeyValue {
   return { key: '', createRevision: 0, modRevision, version: 0, value: '', lease: 0n };
 }

@@ -1,4 +1,4 @@
-// A hash of bytes (MurmurHash3, 32 bits): it finds accidents, not attacks.
+// 32-bit MurmurHash3. It detects corruption but is not cryptographic.
 
 export function hash32(bytes: Uint8Array, seed = 0): number {
   const { length } = bytes;
@@ -6,7 +6,7 @@ export function hash32(bytes: Uint8Array, seed = 0): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset, length);
   let at = 0;
   for (; at + 4 <= length; at += 4) hash = mixed(hash, view.getInt32(at, true));
-  // Missing bytes count as zero; the length tells them apart.
+  // Missing bytes count as zero. Mixing in the length distinguishes them from real zeros.
   if (at < length) hash ^= scrambled(wordAt(bytes, at));
   hash ^= length;
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);

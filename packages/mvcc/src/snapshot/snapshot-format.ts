@@ -1,12 +1,12 @@
-// The records of a snapshot, one function to write and one to read each. The layout is described in
-// ../FORMAT.md; a change of it needs a new version number.
+// Encodes and decodes the records of a snapshot. ../FORMAT.md describes the layout. Any change to
+// it requires a new version number.
 import type { ByteReader, ByteWriter } from '@corral/store/bytes';
 import type { Lease } from '../keyspace/lease-book.js';
 import type { KeyValue } from '../requests/requests.js';
 
-/** "CORRALV3" and the version. */
+/** The magic bytes "CORRALV3", followed by the version. */
 export const preamble: readonly number[] = [0x43, 0x4f, 0x52, 0x52, 0x41, 0x4c, 0x56, 0x33, 1];
-/** Length and hash of the payload, four bytes each, little-endian. */
+/** A frame header holds the payload's length and hash, each as four little-endian bytes. */
 export const frameHeaderBytes = 8;
 
 export const recordTag = { head: 1, lease: 2, version: 3, end: 4 } as const;

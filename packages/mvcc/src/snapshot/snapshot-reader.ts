@@ -1,5 +1,5 @@
-// Reads a snapshot into a fresh keyspace and checks everything on the way. Any doubt throws
-// MvccSnapshotError; nothing that exists is touched.
+// Reads a snapshot into a new keyspace and validates it. Any problem throws an `MvccSnapshotError`
+// and leaves the existing store untouched.
 import { ByteReader, ChunkSource } from '@corral/store/bytes';
 import { MvccSnapshotError } from '../requests/errors.js';
 import { hash32 } from './hash32.js';
@@ -17,7 +17,7 @@ import {
   recordTag,
 } from './snapshot-format.js';
 
-/** The chunks may be cut anywhere. It pauses behind each frame, which has about 128 KiB. */
+/** The chunks may be split at any position. Yields after each frame, which is about 128 KiB. */
 export function* readSnapshot(chunks: Iterable<Uint8Array>): Parts<Keyspace> {
   const source = new ChunkSource(chunks);
   const start = source.take(preamble.length) ?? cutOff();
@@ -44,7 +44,7 @@ export function* readSnapshot(chunks: Iterable<Uint8Array>): Parts<Keyspace> {
   return loader.keyspace;
 }
 
-/** Puts records into a keyspace. */
+/** Loads snapshot records into a keyspace. */
 class Loader {
   keyspace = new Keyspace();
   isOver = false;
@@ -92,7 +92,7 @@ class Loader {
       this.keyspace.load(kv);
       return;
     }
-    // Each revision has changed something, so none can be missing.
+    // Every revision has at least one change, so none may be missing.
     const first = Math.max(compactRevision, 2);
     const follows =
       log.end === log.start

@@ -1,4 +1,4 @@
-// Writes the store as it was when the writing began, in slices, while it goes on.
+// Incrementally writes a snapshot of the store as of the writer's creation, while writes continue.
 import { ByteWriter } from '@corral/store/bytes';
 import { ContentWalk } from './content-walk.js';
 import { hash32 } from './hash32.js';
@@ -13,7 +13,7 @@ import {
 } from './snapshot-format.js';
 import type { Version } from '../keyspace/version.js';
 
-/** A key that has nothing to write counts as this many bytes of work. */
+/** Skipping a key counts as this many bytes of work. */
 const bytesPerSkip = 16;
 
 export class SnapshotWriter {
@@ -33,7 +33,7 @@ export class SnapshotWriter {
     this.#release = keyspace.holdCompaction();
   }
 
-  /** The next chunk, after about `maxBytes` of work; undefined when there is no more. */
+  /** Does about `maxBytes` of work and returns the next chunk, or undefined when finished. */
   next(maxBytes: number): Uint8Array | undefined {
     if (this.#isOver) return undefined;
     let skipped = 0;
@@ -52,13 +52,13 @@ export class SnapshotWriter {
     return this.#takeFrame();
   }
 
-  /** Gives up, or has finished: compaction may go on. */
+  /** Ends the snapshot, whether or not it is complete, and lets compaction continue. */
   finish(): void {
     this.#release();
     this.#isOver = true;
   }
 
-  /** The records so far as one frame, the preamble before the first one. */
+  /** Returns the buffered records as one frame. The first frame is preceded by the preamble. */
   #takeFrame(): Uint8Array {
     const payload = this.#to.written();
     const head = this.#isStarted ? [] : preamble;

@@ -1,4 +1,4 @@
-// All versions that can be read, for those who store them elsewhere.
+// Lists all readable versions, for export to another storage format.
 import { ContentWalk } from './content-walk.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import { Pace } from '../keyspace/pace.js';
@@ -6,14 +6,14 @@ import type { Parts } from '../keyspace/pace.js';
 import { sortedInParts } from '../keyspace/sorting.js';
 import type { Version } from '../keyspace/version.js';
 
-/** In the order in which they were written. Pauses after so many. */
+/** Returns the versions in write order, yielding every `versionsMax` versions. */
 export function* versionsInOrder(keyspace: Keyspace, versionsMax: number): Parts<Version[]> {
   const walk = new ContentWalk(keyspace, keyspace.revision);
   const before: Version[] = [];
   const changes: Version[] = [];
   const pace = new Pace(versionsMax);
   const take = (version?: Version): boolean => {
-    // A change comes in the order of the log, but behind what its key was before.
+    // Changes arrive in log order, but interleaved with base versions, which must be sorted separately.
     if (version !== undefined) {
       (version.modRevision < walk.compactRevision ? before : changes).push(version);
     }

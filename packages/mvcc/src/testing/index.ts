@@ -1,3 +1,3 @@
-// Judges for tests and simulations; no part of a server.
+// A reference model and instrumentation for tests and simulations. Servers do not use them.
 export { NaiveStore, isIn } from './naive-store.js';
 export { countVisits } from './visits.js';

@@ -1,4 +1,4 @@
-// The rules written down as plainly as possible: a list of all changes, looked through for each question.
+// A naive reference model of the store: a list of all changes, which every query scans.
 import type { MvccError } from '../requests/errors.js';
 import type {
   Compare,
@@ -18,13 +18,13 @@ import type {
 import type { WatchOptions } from '../watch/watch-filter.js';
 
 export class NaiveStore {
-  /** Every change ever; version 0 is a deletion. */
+  /** Every change ever made. A `version` of 0 marks a deletion. */
   readonly changes: KeyValue[] = [];
   readonly leases = new Map<bigint, { grantedTtl: number; renewedAt: number }>();
   revision = 1;
   compactRevision = -1;
 
-  /** All keys as they were at a revision, in order. */
+  /** Returns all keys that existed at `revision`, in key order. */
   at(revision: number): KeyValue[] {
     const newest = new Map<string, KeyValue>();
     for (const kv of this.changes) if (kv.modRevision <= revision) newest.set(kv.key, kv);
@@ -88,14 +88,17 @@ export class NaiveStore {
     return undefined;
   }
 
-  /** The keys of a lease go with it; false: there is no such lease. */
+  /** Revokes a lease and deletes its keys. Returns false if the lease does not exist. */
   revoke(id: bigint): boolean {
     if (!this.leases.delete(id)) return false;
     this.#delete(this.keysOf(id), this.revision + 1);
     return true;
   }
 
-  /** The events that a watcher is given for these revisions, both included, after such a compaction. */
+  /**
+   * Returns the events that a watcher should receive for revisions `from` to `to` inclusive, given
+   * `compactRevision`.
+   */
   events(options: WatchOptions, from: number, to: number, compactRevision: number): Event[] {
     const range = { ...options, key: options.key || '\0' };
     return this.changes
@@ -110,7 +113,7 @@ export class NaiveStore {
       .filter(({ type }) => !options.filters.includes(type));
   }
 
-  /** Covers everything that some revision can still show. */
+  /** The size of all versions that are visible at some readable revision, plus the leases. */
   get bytes(): number {
     const base = this.at(this.compactRevision);
     const later = this.changes.filter((kv) => kv.modRevision > this.compactRevision);
@@ -149,7 +152,7 @@ export class NaiveStore {
     for (const { key } of found) this.changes.push({ key, ...gone });
   }
 
-  /** An ignored value or lease stays; it is empty when the same transaction has deleted the key. */
+  /** An ignored value or lease is kept. It is empty if the same transaction has deleted the key. */
   #put(request: PutRequest, revision: number): PutResponse {
     const before = this.#living(request.key);
     this.revision = revision;
@@ -179,7 +182,7 @@ export function isIn(range: { key: string; rangeEnd: string }, key: string): boo
   return key >= range.key && (range.rangeEnd === '\0' || key < range.rangeEnd);
 }
 
-/** The operations that a transaction would do, nested ones laid open. */
+/** Returns the operations that a transaction would run, with nested transactions flattened. */
 function chosen(before: readonly KeyValue[], request: TxnRequest): RequestOp[] {
   const succeeded = request.compare.every((compare) => holds(before, compare));
   return (succeeded ? request.success : request.failure).flatMap((operation) =>

@@ -1,10 +1,11 @@
-// Counts the versions of keys that a store looks at, changes or frees. Simulations judge by that how long a turn of
-// a member is, on a machine of any speed. A server counts nothing: the methods are changed when somebody does.
+// Counts the key versions that a store reads, changes or frees. Simulations use the count to
+// measure the length of a member's event-loop iteration, independently of machine speed. Servers
+// pay nothing, because `Version` is patched only while counting.
 import { Version } from '../keyspace/version.js';
 
 /**
- * Calls `onVisit` for each version that any store of this process deals with from now on, once while it deals with
- * no other. Gives what ends it.
+ * Calls `onVisit` whenever any store in this process touches a version. Consecutive touches of the
+ * same version count once. Returns a function that stops counting.
  */
 export function countVisits(onVisit: () => void): () => void {
   const { prototype } = Version;

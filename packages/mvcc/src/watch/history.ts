@@ -1,4 +1,4 @@
-// Reads past events from the log, for watchers that are behind.
+// Reads past events from the revision log for lagging watchers.
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Pace, Parts } from '../keyspace/pace.js';
 import type { Event } from '../requests/requests.js';
@@ -7,14 +7,14 @@ import { eventOf, wants } from './watch-filter.js';
 
 export type HistoryPart = {
   readonly events: readonly Event[];
-  /** Everything below this revision was looked at. */
+  /** All revisions before this one have been scanned. */
   readonly nextRevision: number;
 };
 
-/** A change that the watcher does not want counts as this many bytes of work. */
+/** A change that does not match the filter counts as this many bytes of work. */
 const bytesPerSkip = 32;
 
-/** Ends behind a whole revision, after about `maxBytes` of work. */
+/** Stops at a revision boundary after about `maxBytes` of work. */
 export function* readHistory(
   keyspace: Keyspace,
   filter: WatchFilter,

@@ -1,4 +1,4 @@
-// Which changes a watcher wants, and the events it is given for them.
+// Decides which changes match a watcher, and builds the events for them.
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { KeyRange } from '../requests/key-range.js';
 import { isInRange, keyRange } from '../requests/key-range.js';
@@ -11,7 +11,7 @@ export type WatchOptions = Pick<
 >;
 
 export type WatchFilter = {
-  /** Equal for equal wishes. */
+  /** Identical for watchers with the same options. */
   readonly name: string;
   readonly range: KeyRange;
   readonly isSingleKey: boolean;
@@ -21,7 +21,7 @@ export type WatchFilter = {
 };
 
 export function filterOf(options: WatchOptions): WatchFilter {
-  // Without a key a watcher begins at the first one there can be.
+  // An empty key starts the watch at the smallest possible key.
   const key = options.key === '' ? '\0' : options.key;
   const { rangeEnd, filters, prevKv } = options;
   const [puts, deletions] = [!filters.includes(0), !filters.includes(1)];
@@ -49,7 +49,7 @@ export function eventOf(keyspace: Keyspace, version: Version, prevKv: boolean): 
   };
 }
 
-/** The key as it was before the whole revision, as far as that can still be read. */
+/** Returns the key's version from before the whole revision, if that is still readable. */
 function versionBefore(keyspace: Keyspace, version: Version): Version | undefined {
   const revision = version.modRevision - 1;
   if (version.createRevision === version.modRevision || revision < keyspace.compactRevision) {

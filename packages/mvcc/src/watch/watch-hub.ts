@@ -1,10 +1,11 @@
-// Hands each revision to the watchers that want it. Watchers with equal wishes are one group and share
-// one array of events, which can so be encoded once.
+// Delivers each revision to the matching watchers. Watchers with the same options form a group and
+// share one array of events, so it can be encoded once.
 //
-// A watcher is live or behind. A live one is in its group and is told of each revision as it is written.
-// One that is behind keeps nothing but its next revision, and reads on from the log until it has caught
-// up; nothing can be written between that last reading and its return to the group. A revision with very many
-// changes puts all watchers of ranges behind: they read it in parts, while others go on.
+// A watcher is either live or lagging ("behind"). A live watcher belongs to its group and is
+// notified of each revision as it is written. A lagging watcher stores only its next revision, and
+// reads from the log until it has caught up. No write can happen between its last read and its
+// return to the group. A very large revision makes all range watchers lag, so that they read it
+// incrementally while other work continues.
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Event } from '../requests/requests.js';
 import type { Version } from '../keyspace/version.js';
@@ -14,37 +15,40 @@ import { readHistory } from './history.js';
 import { Pace, finished, holdingCompaction, stepsMaxByDefault } from '../keyspace/pace.js';
 import type { Parts } from '../keyspace/pace.js';
 
-/** Must not throw and must not write; it may pause, read and close watchers. */
+/** A listener must not throw or write to the store. It may pause, read and close watchers. */
 export interface WatchListener {
-  /** All events of one revision that the watcher wants. Watchers with equal wishes get the same array. */
+  /** Receives all matching events of one revision. Watchers with the same options get the same array. */
   onEvents(events: readonly Event[], revision: number): void;
-  /** A restored snapshot or a very large revision has brought something that the watcher has yet to read. */
+  /** Called when a restored snapshot or a very large revision leaves the watcher with events to `read`. */
   onBehind(): void;
 }
 
 export type WatchReading =
   | {
       readonly kind: 'events';
-      /** Any number of revisions, each whole. */
+      /** The events of any number of complete revisions. */
       readonly events: readonly Event[];
-      /** That was all: the listener is told of what comes now. */
+      /** True if the watcher has caught up, so the listener receives all later events. */
       readonly isLive: boolean;
     }
-  /** Revisions that the watcher has yet to read are gone; it is closed. */
+  /** Revisions that the watcher still needed have been compacted, and the watcher is closed. */
   | { readonly kind: 'compacted'; readonly compactRevision: number };
 
 export interface Watcher {
-  /** It was given all that it wants below this revision. */
+  /** All matching events before this revision have been delivered. */
   readonly nextRevision: number;
-  /** It has to `read` before it is told anything. */
+  /** True if the watcher must `read` until it has caught up before its listener is notified again. */
   readonly isBehind: boolean;
-  /** Tells the listener nothing more, until `read` has caught up. */
+  /** Stops notifying the listener until `read` has caught up. */
   pause(): void;
-  /** The next events from the log, after about `maxBytes` of work; there may be none in that part. */
+  /** Reads the next events from the log, doing about `maxBytes` of work. The result may have no events. */
   read(maxBytes: number): WatchReading;
-  /** The same while the store goes on, also within a large revision. One reading at a time, to its end. */
+  /**
+   * Like `read`, but yields so that writes can continue, even within a large revision. Run only one
+   * read at a time, and run it to completion.
+   */
   readInParts(maxBytes: number, stepsMax?: number): Generator<undefined, WatchReading>;
-  /** Harmless when closed. */
+  /** Safe to call more than once. */
   close(): void;
 }
 
@@ -52,9 +56,9 @@ type Member = {
   readonly filter: WatchFilter;
   readonly listener: WatchListener;
   state: 'live' | 'behind' | 'closed';
-  /** While live: it wants nothing below this. */
+  /** For a live watcher, the lowest revision to deliver. */
   nextRevision: number;
-  /** The last revision it was told of. */
+  /** The last revision delivered to the listener. */
   toldRevision: number;
 };
 
@@ -62,9 +66,9 @@ type Group = { readonly filter: WatchFilter; readonly members: Set<Member> };
 
 export class WatchHub {
   #keyspace: Keyspace;
-  /** The place in the log up to which live watchers were told. */
+  /** The log position up to which live watchers have been notified. */
   #toldPlace: number;
-  /** The revision that is being handed out; 0: none. */
+  /** The revision currently being delivered, or 0 if there is none. */
   #telling = 0;
   readonly #groups = new Map<string, Group>();
   readonly #keyGroups = new Map<string, Set<Group>>();
@@ -97,7 +101,7 @@ export class WatchHub {
     };
   }
 
-  /** Tells of the one revision that was written since the last time. */
+  /** Notifies watchers of the single revision written since the last call. */
   tell(): void {
     const { log, revision } = this.#keyspace;
     const from = this.#toldPlace;
@@ -129,7 +133,7 @@ export class WatchHub {
     return changes;
   }
 
-  /** Puts watchers of ranges behind a revision that takes long to look through. */
+  /** Makes range watchers read a large revision from the log, because matching it at once would take too long. */
   #leaveToRead(revision: number): void {
     const members = [...this.#rangeGroups].flatMap((group) => [...group.members]);
     const reading = members.filter(({ nextRevision }) => nextRevision <= revision);
@@ -137,7 +141,7 @@ export class WatchHub {
     for (const member of reading) if (member.state === 'behind') member.listener.onBehind();
   }
 
-  /** Those of a revision, in the order in which they were made for each key. */
+  /** Returns a revision's changes to individually watched keys, in write order for each key. */
   #changesOfWatchedKeys(revision: number): Version[] {
     return [...this.#keyGroups.keys()].flatMap((key) => {
       const changes: Version[] = [];
@@ -147,10 +151,10 @@ export class WatchHub {
     });
   }
 
-  /** Goes on with another history of the same store: each watcher from its own next revision. */
+  /** Switches to a restored keyspace. Each watcher continues from its own next revision. */
   adopt(keyspace: Keyspace): void {
     const members = [...this.#groups.values()].flatMap((group) => [...group.members]);
-    // Their next revision is reckoned by the old history.
+    // Leave the groups first, so that each next revision is computed from the old keyspace.
     for (const member of members) this.#leave(member, 'behind');
     this.#keyspace = keyspace;
     this.#toldPlace = keyspace.log.end;
@@ -176,13 +180,13 @@ export class WatchHub {
     const part = yield* holdingCompaction(keyspace, reading);
     if (hasClosed(member)) return { kind: 'events', events: [], isLive: false };
     member.nextRevision = Math.max(member.nextRevision, part.nextRevision);
-    // A snapshot may have brought later revisions meanwhile.
+    // A snapshot may have been restored during the read, adding later revisions.
     const isLive = member.nextRevision > this.#keyspace.revision;
     if (isLive) this.#join(member);
     return { kind: 'events', events: part.events, isLive };
   }
 
-  /** A live watcher that is not yet told of the revision at hand still has it before it. */
+  /** A live watcher that has not yet received the revision being delivered still needs that revision. */
   #nextRevisionOf(member: Member): number {
     if (member.state !== 'live') return member.nextRevision;
     const isToCome = this.#telling !== 0 && member.toldRevision !== this.#telling;
@@ -190,7 +194,7 @@ export class WatchHub {
     return Math.max(member.nextRevision, next);
   }
 
-  /** The groups that want any of these changes, with those that they want. */
+  /** Maps each group to the changes that match its filter, omitting groups with no match. */
   #wanted(changes: readonly Version[]): Map<Group, Version[]> {
     const wanted = new Map<Group, Version[]>();
     for (const version of changes) {
@@ -234,10 +238,10 @@ export class WatchHub {
   }
 }
 
-/** A revision with more of them is large. It takes some milliseconds to find who wants them. */
+/** A revision with more changes than this is large. Matching this many takes a few milliseconds. */
 const changesMax = 5000;
 
-/** Asked behind a pause, in which anything may have happened. */
+/** Rechecks the state after a yield, during which the watcher may have been closed. */
 function hasClosed({ state }: Member): boolean {
   return state === 'closed';
 }
@@ -249,7 +253,7 @@ function add(wanted: Map<Group, Version[]>, group: Group, version: Version): voi
   else versions.push(version);
 }
 
-/** The events of one revision. Groups that want all of them share these arrays as well. */
+/** Builds the events of one revision. Groups that match all of its changes share one array. */
 class News {
   readonly #keyspace: Keyspace;
   readonly #changes: readonly Version[];

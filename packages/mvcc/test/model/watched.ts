@@ -1,20 +1,20 @@
-// A watcher of the store, checked against the model at every delivery: what it is given begins where it
-// was before, and leaves out nothing.
+// A watcher that checks every delivery against the model. Each delivery must continue where the
+// previous one ended, with no gaps.
 import type { Event, MvccStore, WatchOptions, Watcher } from '@corral/mvcc';
 import type { NaiveStore } from '@corral/mvcc/testing';
 import { expect } from 'vitest';
 
 export class Watched {
   readonly #store: MvccStore;
-  /** Has the whole history, of which the store may lag behind. */
+  /** The model has the complete history. The store may lag behind it. */
   readonly #model: NaiveStore;
   readonly #options: WatchOptions;
   readonly #watcher: Watcher;
-  /** Everything below was given. */
+  /** All events before this revision have been delivered. */
   #next: number;
   #isOver = false;
 
-  /** `onDelivered` may do what a server does when its socket is full. */
+  /** `onDelivered` may pause watchers, as a server does when its socket is full. */
   constructor(store: MvccStore, model: NaiveStore, options: WatchOptions, onTold: () => void) {
     this.#store = store;
     this.#model = model;
@@ -56,7 +56,7 @@ export class Watched {
     else expect(reading.events).toEqual([]);
   }
 
-  /** Nothing is left out in the end. */
+  /** Catches up, then checks that no event was missed. */
   finish(): void {
     while (!this.#isOver && this.#watcher.isBehind) this.read(200);
     if (this.#isOver) return;

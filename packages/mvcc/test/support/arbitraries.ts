@@ -1,4 +1,4 @@
-// Random requests over a few short keys, with every option of the protocol.
+// fast-check arbitraries for requests over a few short keys, covering every option of the protocol.
 import type { Compare, RequestOp, TxnRequest } from '@corral/mvcc';
 import * as fc from 'fast-check';
 
@@ -103,7 +103,7 @@ const shortBranch: fc.Arbitrary<RequestOp[]> = fc.array(
   { maxLength: 3 },
 );
 
-/** The store has a way of its own for these. */
+/** Transactions that take the store's fast path. */
 export const shortTxn: fc.Arbitrary<TxnRequest> = fc.record({
   compare: fc.array(compare.map(ofOneKey), { maxLength: 2 }),
   success: shortBranch,
@@ -118,7 +118,7 @@ export const watch = fc.record({
   prevKv: fc.boolean(),
 });
 
-/** So many keys that a deletion takes them together, which comes at once or later. */
+/** Puts enough adjacent keys for a bulk deletion, which happens in the same transaction or a later one. */
 export const neighbours: fc.Arbitrary<TxnRequest> = fc
   .record({ key, value, isDeleted: fc.boolean() })
   .map((one) => {

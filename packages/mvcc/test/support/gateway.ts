@@ -1,4 +1,4 @@
-// Requests and answers as the JSON gateway of etcd has them, and a real etcd to ask.
+// Starts a real etcd, and converts requests and responses to the format of its JSON gateway.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { onTestFinished } from 'vitest';
 
 export const etcd = '/usr/bin/etcd';
 
-/** A fresh store; gives the URL of its gateway. */
+/** Starts etcd with an empty data directory and returns the URL of its gateway. */
 export async function startEtcd(): Promise<string> {
   const dir = mkdtempSync(join(tmpdir(), 'corral-mvcc-'));
   const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
@@ -33,17 +33,20 @@ export async function startEtcd(): Promise<string> {
   return `${client}/v3`;
 }
 
-/** The answer without what only a server knows, or the text of the error. */
+/** Returns the response without server-specific fields, or the error message. */
 export async function ask(url: string, path: string, request: unknown): Promise<unknown> {
   const answer = await fetch(`${url}/${path}`, { method: 'POST', body: JSON.stringify(request) });
   const json = (await answer.json()) as { error?: string };
   return answer.ok ? withoutSender(json) : (json.error ?? `status ${answer.status}`);
 }
 
-/** A request as the gateway reads it: it wants enums as numbers, and takes other numbers so, too. */
+/**
+ * Converts a request for the gateway, which requires enums as numbers and accepts other integers as
+ * numbers too.
+ */
 export const requestJson = (request: object): unknown => toWire(request, Number);
 
-/** What a store answers, as the gateway would write it. */
+/** Converts one of the store's responses to the form that the gateway would return. */
 export const answerJson = (answer: object): unknown => withoutSender(toWire(answer, String));
 
 function toWire(value: unknown, integer: (number: number) => unknown): unknown {
@@ -61,7 +64,7 @@ function toWire(value: unknown, integer: (number: number) => unknown): unknown {
   );
 }
 
-/** Results of a stream until one of them is the last. */
+/** Passes each result of a streaming call to `onResult` until it returns 'done'. */
 export async function readStream(
   url: string,
   request: object,
@@ -76,13 +79,13 @@ export async function readStream(
     text = lines.pop() ?? '';
     for (const line of lines) {
       const { result } = JSON.parse(line) as { result: { events?: unknown[] } };
-      // Leaving the loop ends the stream.
+      // Returning from the loop cancels the stream.
       if (take(result) === 'done') return;
     }
   }
 }
 
-/** Members, terms and empty headers say nothing about the store. */
+/** Removes member IDs, terms and empty headers, which do not depend on the store. */
 function withoutSender(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutSender);
   if (typeof value !== 'object' || value === null) return value;

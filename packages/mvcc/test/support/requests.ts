@@ -1,4 +1,4 @@
-// Requests as the wire gives them: whatever is not named is zero, empty or false.
+// Request builders. Unspecified fields are zero, empty or false, as on the wire.
 import type {
   Compare,
   DeleteRangeRequest,

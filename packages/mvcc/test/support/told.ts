@@ -1,10 +1,10 @@
-// A watcher that writes down what it is told.
+// A watcher that records its notifications.
 import type { Event, MvccStore, WatchOptions, Watcher } from '@corral/mvcc';
 
 export type Told = {
   readonly watcher: Watcher;
   readonly batches: (readonly Event[])[];
-  /** "put a=x" or "delete a", behind each revision. */
+  /** One line per notification, such as "5: put a=x, delete b". */
   readonly lines: string[];
 };
 

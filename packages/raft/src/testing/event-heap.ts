@@ -1,8 +1,9 @@
-// Events of virtual time, earliest first; equal times go in the order in which they were added.
+// A min-heap of events in virtual time. Events with the same time are returned in insertion order.
 
 export type Timed = {
+  /** The virtual time at which the event is due. */
   at: number;
-  /** Set when it is added. */
+  /** Insertion order, assigned by `EventHeap.add`. */
   order: number;
 };
 
@@ -26,7 +27,7 @@ export class EventHeap<Event extends Timed> {
     events[hole] = event;
   }
 
-  /** Removes the earliest event unless it is later than `time`. */
+  /** Removes and returns the earliest event, unless it is due after `time`. */
   takeUntil(time: number): Event | undefined {
     const events = this.#events;
     const first = events[0];

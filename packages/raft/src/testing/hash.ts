@@ -1,4 +1,4 @@
-// A running 32-bit hash: of the trace of a run, and of every prefix of a log.
+// A running 32-bit hash, used for the trace of a simulation run and for log prefixes.
 import type { Entry } from '../messages.js';
 
 export function mix(hash: number, value: number): number {
@@ -8,7 +8,7 @@ export function mix(hash: number, value: number): number {
   return (mixed ^ (mixed >>> 13)) >>> 0;
 }
 
-/** The hash of a log up to `entry`, from the hash up to the one before. */
+/** Returns the hash of the log up to the given entry, from the hash of the entries before it. */
 export function extend(prefix: number, { index, term, data, change }: Entry): number {
   const hash = mixBytes(mix(mix(prefix, index), term), data);
   if (change === undefined) return hash;
@@ -17,7 +17,7 @@ export function extend(prefix: number, { index, term, data, change }: Entry): nu
 
 function mixBytes(hash: number, bytes: Uint8Array): number {
   let mixed = mix(hash, bytes.length);
-  // FNV-1a: one step for each byte is enough where whole entries are mixed well.
+  // FNV-1a. One step per byte is enough, because `mixHash` mixes each entry thoroughly.
   for (const byte of bytes) mixed = Math.imul(mixed ^ byte, 0x01000193);
   return mixed >>> 0;
 }

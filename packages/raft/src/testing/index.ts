@@ -1,4 +1,4 @@
-// What simulations of Raft share, whoever hosts the core.
+// Utilities shared by all Raft simulations, regardless of the host.
 export { RaftJudge } from './judge.js';
 export type { DurableLog, View } from './judge.js';
 export { Verdicts, Violation } from './verdicts.js';

@@ -1,5 +1,6 @@
-// The safety invariants of Raft (figure 3 of the paper), checked after each step at the cost of what
-// the step changed. A log prefix is known by its hash, so one comparison speaks for everything before.
+// Checks Raft's safety invariants (figure 3 of the paper) after each step, at a cost proportional
+// to what the step changed. Log prefixes are identified by hash, so one comparison covers all
+// earlier entries.
 import type { AppendReply, Entry, HardState, Message, NodeId, Recovered } from '../messages.js';
 import type { RaftNode } from '../node.js';
 import type { Ready } from '../ready.js';
@@ -7,35 +8,38 @@ import { extend } from './hash.js';
 import { MembersJudge, membersText } from './members-judge.js';
 import type { Verdicts } from './verdicts.js';
 
-/** What a member's disk is known to hold: the yardstick for all that the member says. */
+/** What a member's disk is known to contain. The member's messages are checked against it. */
 export type DurableLog = {
   readonly hardState: HardState;
   readonly lastIndex: number;
-  /** True when the log holds the entry, or a snapshot stands for it. */
+  /** True if the entry is in the log or covered by a snapshot. */
   holds(index: number, term: number): boolean;
 };
 
-/** What the judge knows of one member in its present life. */
+/** The checker's record of one member since its last restart. */
 export type View = {
   readonly id: NodeId;
   readonly durable: DurableLog;
-  /** Hash of the log up to each index, as far as it was handed out. */
+  /** Hash of the log prefix up to each index, for the entries that Readys have returned so far. */
   chain: number[];
-  /** The term of each entry, as far as it came in this life. */
+  /** The term of each entry appended since the last restart. */
   terms: number[];
   lastIndex: number;
   commit: number;
   applied: number;
   term: number;
-  /** Leads in this term since the last look. */
+  /** The term in which this member was leader at the last check, if any. */
   leads: number | undefined;
-  /** Became leader; what was committed then is to be compared with its log. */
+  /**
+   * Set when the member has just become leader, until its log has been compared with the entries
+   * that were committed at that time.
+   */
   crowned: { readonly term: number; readonly committed: number } | undefined;
-  /** Indexes of membership entries beyond the commit index. */
+  /** Indexes of uncommitted membership entries. */
   changes: number[];
 };
 
-/** The log that a leader has had in its term, by hashes. It only grows. */
+/** The prefix hashes of a leader's log during its term. The log only grows. */
 type LeaderLog = { readonly chain: number[]; lastIndex: number };
 
 type Committed = { readonly chain: number; readonly term: number };
@@ -45,25 +49,25 @@ export class RaftJudge {
   readonly #verdicts: Verdicts;
   readonly #preVote: boolean;
   readonly #leaders = new Map<number, NodeId>();
-  /** By term. */
+  /** Keyed by term. */
   readonly #leaderLogs = new Map<number, LeaderLog>();
-  /** By index and term. */
+  /** Prefix hashes, keyed by index and term. */
   readonly #prefixes = new Map<number, number>();
   readonly #votes = new Map<string, NodeId>();
-  /** Who was told that it could win a term, and by how many. */
+  /** The members that granted a pre-vote, keyed by candidate and term. */
   readonly #encouraged = new Map<string, Set<NodeId>>();
   readonly #members = new MembersJudge();
-  /** The disks of all members, those that are off included. */
+  /** The disks of all members, including stopped ones. */
   readonly #disks = new Map<NodeId, DurableLog>();
   #lastChange = 0;
 
-  /** `preVote`: whether members ask before they begin a term, as RaftConfig has it. */
+  /** `preVote` must match the members' `RaftConfig.preVote`. */
   constructor(verdicts: Verdicts, { preVote = true }: { readonly preVote?: boolean } = {}) {
     this.#verdicts = verdicts;
     this.#preVote = preVote;
   }
 
-  /** The log that every first member starts with is committed by definition. */
+  /** Records the bootstrap log of the initial members, which is committed by definition. */
   booted(entries: readonly Entry[]): void {
     let chain = 0;
     for (const entry of entries) {
@@ -75,13 +79,13 @@ export class RaftJudge {
     }
   }
 
-  /** A member has started from what its disk held. */
+  /** Registers a member that has started, and checks the state that it recovered from disk. */
   started(id: NodeId, durable: DurableLog, recovered: Recovered): View {
     this.#disks.set(id, durable);
     return this.wouldStart(id, durable, recovered);
   }
 
-  /** A member would find this if it started from a copy of its disk. */
+  /** Checks the state that a member would recover from a copy of its disk, without registering that disk. */
   wouldStart(id: NodeId, durable: DurableLog, recovered: Recovered): View {
     const { hardState, snapshot, entries } = recovered;
     const base = (entries[0]?.index ?? (snapshot?.index ?? 0) + 1) - 1;
@@ -118,7 +122,7 @@ export class RaftJudge {
     };
   }
 
-  /** After each event of a member: roles, terms and commit indexes. */
+  /** Checks a member's role, term and commit index. Call it after each of the member's events. */
   looked(view: View, core: RaftNode): void {
     const { id } = view;
     const { term, commit, role } = core;
@@ -144,7 +148,7 @@ export class RaftJudge {
     this.#verdicts.tell(`${id} leads in term ${leads}`);
   }
 
-  /** The log and commit index that a Ready shows. */
+  /** Checks the log entries and the commit index of a Ready. */
   readied(view: View, core: RaftNode, ready: Ready): void {
     this.looked(view, core);
     if (ready.snapshot !== undefined) this.#installed(view, ready.snapshot.index);
@@ -161,7 +165,7 @@ export class RaftJudge {
     for (const entry of ready.committed) this.#applied(view, entry);
   }
 
-  /** A message leaves: everything that it promises is on disk. */
+  /** Checks that everything an outgoing message promises is already durable. */
   sent(view: View, message: Message): void {
     const { id, durable } = view;
     const { hardState } = durable;
@@ -179,7 +183,7 @@ export class RaftJudge {
     } else if (message.kind === 'voteReply' && message.granted) {
       this.#encourage(message.to, term, id);
     } else if (message.kind === 'timeoutNow') {
-      // The leader itself asks for an election.
+      // A leadership transfer starts an election without pre-votes.
       this.#encourage(message.to, term + 1, 'leader');
     } else if (message.kind === 'voteRequest' && !message.preVote) {
       const voted = hardState.term === term && hardState.vote === id;
@@ -187,7 +191,7 @@ export class RaftJudge {
     } else if (message.kind === 'append') {
       this.#expect(hardState.term >= term, rule, () => `${id} leads in term ${term}`);
     } else if (message.kind === 'appendReply' && message.accepted) {
-      // Of entries that a newer leader has replaced since, nothing more can be said.
+      // Skip the entry check if a newer leader may have replaced the acknowledged entries since.
       const entryTerm = view.term > term ? undefined : view.terms[message.index];
       const held =
         hardState.term === term &&
@@ -200,11 +204,14 @@ export class RaftJudge {
     }
   }
 
-  /** A leader counts on it: what a follower acknowledges is what this leader has, and not only as long. */
+  /**
+   * The leader relies on an acknowledged prefix having the same contents as its own log, not just
+   * the same length.
+   */
   #checkAcknowledgement(view: View, { index, term }: AppendReply): void {
     const log = this.#leaderLogs.get(term);
     if (log === undefined) return;
-    // Entries that a snapshot has replaced were committed.
+    // Entries replaced by a snapshot were committed, so fall back to the committed hash.
     const committed = this.committed[index]?.chain;
     const own = view.chain[index] ?? committed;
     const same = index <= log.lastIndex && own === (log.chain[index] ?? committed);
@@ -224,7 +231,7 @@ export class RaftJudge {
     this.#encouraged.set(key, (this.#encouraged.get(key) ?? new Set()).add(by));
   }
 
-  /** With pre-votes nobody begins a term that a majority did not call for (dissertation 9.6). */
+  /** With PreVote, no member starts a term without pre-votes from a majority (dissertation 9.6). */
   #checkCandidate(id: NodeId, { term, voters }: RaftNode): void {
     const by = this.#encouraged.get(`${id} ${term}`) ?? new Set();
     const enough = by.has('leader') || by.size + 1 > voters.size / 2;
@@ -295,7 +302,7 @@ export class RaftJudge {
       this.#expect(known === hash, 'log matching', () => `${id}: entry ${index} of term ${term}`);
   }
 
-  /** A leader holds every entry that was committed in an earlier term. */
+  /** Leader completeness: a leader has every entry that was committed in an earlier term. */
   #checkCompleteness(view: View, crowned: NonNullable<View['crowned']>): void {
     view.crowned = undefined;
     let index = crowned.committed;
@@ -342,7 +349,7 @@ export class RaftJudge {
     this.#verdicts.tell(`the members are ${members} from entry ${last} on`);
   }
 
-  /** The first member that commits an entry goes by the voters that it knew until then. */
+  /** The first member to commit an entry must have a quorum in one of the voter sets that it knew up to then. */
   #checkQuorum({ id, chain, commit: before }: View, index: number): void {
     const term = this.#members.termOf({ index, chain: chain[index] ?? 0 }) ?? 0;
     const holds = (voter: NodeId): boolean => this.#disks.get(voter)?.holds(index, term) === true;

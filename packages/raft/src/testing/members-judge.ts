@@ -1,50 +1,51 @@
-// The members by the entries of the log alone, whatever the cores make of them: what a core says of its
-// voters has to agree, and what is committed has to be on the disks of more than half of them.
+// Derives the membership from log entries alone, independently of the Raft cores. It is used to
+// check that each core reports the same voters, and that committed entries are durable on a
+// majority of them.
 import type { Entry, MembershipChange, NodeId } from '../messages.js';
 
 type Members = { readonly voters: readonly NodeId[]; readonly learners: readonly NodeId[] };
 
-/** A log up to an entry, by the entry's index and the hash of all that it ends. */
+/** A log prefix, identified by its last index and its hash. */
 type Prefix = { readonly index: number; readonly chain: number };
 
 export class MembersJudge {
   /** The last entry of each prefix. */
   readonly #lasts = new Map<number, { readonly term: number; readonly change: Entry['change'] }>();
-  /** By the committed entry that made them so, ascending. */
+  /** The membership after each committed change, in ascending order of index. */
   readonly #committed: (Members & { readonly from: number })[] = [
     { from: 0, voters: [], learners: [] },
   ];
 
-  /** A member holds such a log. */
+  /** Records that some member's log has this prefix. */
   saw(prefix: Prefix, { term, change }: Entry): void {
     this.#lasts.set(keyOf(prefix), { term, change });
   }
 
-  /** The next entry is committed. */
+  /** Records that the next entry, the last one of `prefix`, is committed. */
   committed(prefix: Prefix): void {
     const change = this.#lasts.get(keyOf(prefix))?.change;
     if (change === undefined) return;
     this.#committed.push({ from: prefix.index, ...changed(this.at(prefix.index), change) });
   }
 
-  /** The members when everything up to `index` is committed. */
+  /** Returns the membership once all entries up to `index` are committed. */
   at(index: number): Members {
     return this.#committed.findLast(({ from }) => from <= index) ?? { voters: [], learners: [] };
   }
 
-  /** The voters, one after the other, while the commit index went on from `previousCommit` to `index`. */
+  /** Returns each voter set that was in effect while the commit index advanced from `previousCommit` to `index`. */
   votersBetween(before: number, index: number): readonly (readonly NodeId[])[] {
     const since = this.#committed.filter(({ from }) => from > before && from < index);
     return [this.at(before), ...since].map(({ voters }) => voters);
   }
 
-  /** The term of the last entry, if somebody was seen to hold it. */
+  /** Returns the term of the prefix's last entry, if the prefix has been recorded. */
   termOf(prefix: Prefix): number | undefined {
     return this.#lasts.get(keyOf(prefix))?.term;
   }
 }
 
-/** In words that are equal for equal members. */
+/** Formats a membership canonically, so that equal memberships give equal strings. */
 export function membersText({
   voters,
   learners,

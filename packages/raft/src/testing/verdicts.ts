@@ -1,8 +1,9 @@
-// What judges found. They are asked from within a member, whose own handling of errors would swallow
-// a throw: the first violation is kept, and the world ends the run behind the event.
+// Collects the results of invariant checks. Checks run inside a member, whose error handling would
+// swallow an exception. So the first violation is recorded, and the simulation ends the run after
+// the current event.
 
 export class Violation extends Error {
-  /** The rule, in words. */
+  /** The name of the violated invariant. */
   readonly invariant: string;
 
   constructor(invariant: string, message: string) {
@@ -14,12 +15,12 @@ export class Violation extends Error {
 
 export class Verdicts {
   first: Violation | undefined;
-  /** How often things happened that a run is meant to show. */
+  /** How often each event that the run should cover has occurred. */
   readonly counts = new Map<string, number>();
 
   readonly tell: (text: string) => void;
 
-  /** `tell` hears what is worth a line in the story of a run. */
+  /** `tell` receives notable events for the run's event log. */
   constructor(tell: (text: string) => void = () => undefined) {
     this.tell = tell;
   }

@@ -1,4 +1,4 @@
-// The words of a command: plain ones and key=value ones.
+// The arguments of a scenario command: positional arguments and key=value options.
 
 export class Args {
   readonly words: readonly string[];
@@ -11,7 +11,6 @@ export class Args {
     );
   }
 
-  /** The plain word at `position`. */
   word(position: number): string {
     const word = this.words[position];
     if (word === undefined) throw new Error(`word ${position + 1} is missing`);

@@ -1,4 +1,4 @@
-// The commands of a story. Each answers with lines of the story.
+// The commands of the scenario language. Each one appends lines to the scenario's output.
 import { defaultConfig } from '../../src/index.js';
 import type { Args } from './args.js';
 import type { Story } from './story.js';
@@ -6,14 +6,14 @@ import type { Story } from './story.js';
 const kinds = ['add', 'remove', 'update', 'addLearner'] as const;
 
 export const commands = {
-  /** campaign n1: an election at once. */
+  /** `campaign n1` starts an election immediately. */
   campaign(story, args) {
     const id = args.word(0);
     story.core(id).campaign();
     story.pump(id);
   },
 
-  /** change n1 add n4: a membership change, proposed to n1. */
+  /** `change n1 add n4` proposes a membership change to n1. */
   change(story, args) {
     const id = args.word(0);
     const kind = kinds.find((known) => known === args.word(1));
@@ -24,7 +24,10 @@ export const commands = {
     story.pump(id);
   },
 
-  /** cluster n1=1,1,2 n2=1 n3= [set.preVote=off] ...: members with the terms of their logs after 1/1. */
+  /**
+   * `cluster n1=1,1,2 n2=1 n3= [set.preVote=off] ...` creates members. Each list gives the terms of
+   * the log entries after index 1.
+   */
   cluster(story, args) {
     const config: Record<string, boolean | number> = {};
     const logs = new Map<string, readonly number[]>();
@@ -41,26 +44,26 @@ export const commands = {
     for (const [id, log] of logs) story.add(id, [...logs.keys()], log);
   },
 
-  /** compact n1 5 [keep=4]: n1 has a durable snapshot of 5; entries before `keep` go. */
+  /** `compact n1 5 [keep=4]` gives n1 a durable snapshot at index 5 and discards the entries before `keep`. */
   compact(story, args) {
     const index = args.number(1);
     story.compact(args.word(0), index, args.numberOption('keep') ?? index + 1);
   },
 
-  /** crash n1: the process ends; what the disk has not answered is lost, and so is what comes in. */
+  /** `crash n1` kills n1. Its unsaved writes and incoming messages are lost. */
   crash(story, args) {
     story.crash(args.word(0));
   },
 
-  /** cut n1 n2 n3: nothing passes between n1 and the others named, until "heal". */
+  /** `cut n1 n2 n3` drops all messages between n1 and the other named members until `heal`. */
   cut(story, args) {
     const [id, ...others] = args.words;
     for (const other of others) story.cut(id!, other);
   },
 
   /**
-   * deliver n1 n2 [last] [keep]: the oldest (or newest) message from n1 to n2 arrives; "keep" leaves a copy on
-   * its way.
+   * `deliver n1 n2 [last] [keep]` delivers the oldest message from n1 to n2, or the newest with
+   * `last`. With `keep`, a copy stays in flight.
    */
   deliver(story, args) {
     const [from, to, ...how] = args.words;
@@ -71,14 +74,14 @@ export const commands = {
     story.deliver(message);
   },
 
-  /** disk n1 hold | disk n1 release: the disk keeps its answers back; it gives them all. */
+  /** `disk n1 hold` delays all saves of n1, and `disk n1 release` completes them. */
   disk(story, args) {
     const id = args.word(0);
     if (args.word(1) === 'hold') story.hold(id);
     else story.release(id);
   },
 
-  /** drop [n1 n2]: everything on its way (from n1 to n2) is lost. */
+  /** `drop [n1 n2]` drops all messages in flight, or only those from n1 to n2. */
   drop(story, args) {
     const [from, to] = args.words;
     story.queue = story.queue.filter(
@@ -86,32 +89,32 @@ export const commands = {
     );
   },
 
-  /** heal: all links pass again. */
+  /** `heal` restores all links. */
   heal(story, args) {
     if (args.words.length > 0) throw new Error('heal takes no words');
     story.join();
   },
 
-  /** join n4: a new member with an empty disk. */
+  /** `join n4` starts a new member with an empty disk. */
   join(story, args) {
     story.add(args.word(0), [], []);
   },
 
-  /** log [n1 ...]: what is on the disks. */
+  /** `log [n1 ...]` prints the durable log of each member. */
   log(story, args) {
     for (const id of args.words.length > 0 ? args.words : story.ids) {
       story.say(`${id} ${story.showLog(id)}`);
     }
   },
 
-  /** lost n2 n1: n2 has evidence that the process of its leader n1 is gone. */
+  /** `lost n2 n1` reports to n2 that the process of its leader n1 is gone. */
   lost(story, args) {
     const id = args.word(0);
     story.core(id).leaderLost(args.word(1));
     story.pump(id);
   },
 
-  /** propose n1 x y: commands, all in one turn. */
+  /** `propose n1 x y` proposes commands to n1, all before its next Ready. */
   propose(story, args) {
     const [id, ...commands] = args.words;
     for (const command of commands) {
@@ -122,7 +125,7 @@ export const commands = {
     story.pump(id!);
   },
 
-  /** read n1 7: a linearizable read with the id 7, asked of n1. */
+  /** `read n1 7` requests a linearizable read with ID 7 from n1. */
   read(story, args) {
     const id = args.word(0);
     const answer = story.core(id).requestRead(args.number(1));
@@ -130,19 +133,19 @@ export const commands = {
     story.pump(id);
   },
 
-  /** restart n1: it starts from what its disk holds. */
+  /** `restart n1` starts n1 from the state on its disk. */
   restart(story, args) {
     story.start(args.word(0));
   },
 
-  /** run: everything arrives, and what comes of it, until all is quiet. "run quietly" shows nothing. */
+  /** `run` delivers messages until none are in flight. `run quietly` also suppresses the output. */
   run(story, args) {
     const shown = story.lines.length;
     story.run();
     if (args.words[0] === 'quietly') story.lines.length = shown;
   },
 
-  /** status [n1 ...]: who is what, and how far; a leader's idea of the others. */
+  /** `status [n1 ...]` prints each member's role and indexes, and a leader's progress for each follower. */
   status(story, args) {
     for (const id of args.words.length > 0 ? args.words : story.ids) {
       const status = story.core(id).status();
@@ -156,7 +159,7 @@ export const commands = {
     }
   },
 
-  /** tick n1 10: time passes at one member. */
+  /** `tick n1 10` advances the clock of one member. */
   tick(story, args) {
     const id = args.word(0);
     const count = args.words.length > 1 ? args.number(1) : 1;
@@ -166,7 +169,7 @@ export const commands = {
     }
   },
 
-  /** transfer n1 n2: n1 hands its leadership to n2. */
+  /** `transfer n1 n2` transfers leadership from n1 to n2. */
   transfer(story, args) {
     const id = args.word(0);
     const answer = story.core(id).transferLeadership(args.word(1));
@@ -174,14 +177,14 @@ export const commands = {
     story.pump(id);
   },
 
-  /** unreachable n1 n2: n1's transport lost its connection to n2. */
+  /** `unreachable n1 n2` reports to n1 that its connection to n2 was lost. */
   unreachable(story, args) {
     const id = args.word(0);
     story.core(id).reportUnreachable(args.word(1));
     story.pump(id);
   },
 
-  /** wake n1: the time that it asked for has come. */
+  /** `wake n1` fires the wake-up timer that n1 requested. */
   wake(story, args) {
     story.wake(args.word(0));
   },

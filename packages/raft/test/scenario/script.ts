@@ -1,11 +1,12 @@
-// Tells a story: blocks of commands, each followed by what came of it. `#` begins a comment.
+// Runs a scenario script, which consists of blocks of commands, each followed by its output. `#`
+// starts a comment.
 import { Args } from './args.js';
 import { commands } from './commands.js';
 import { Story } from './story.js';
 
 const divider = '----';
 
-/** The story with the answers that the core gives now. */
+/** Runs the script and returns it with the recorded output replaced by the actual output. */
 export function tell(text: string): string {
   const story = new Story();
   const told: string[] = [];

@@ -1,4 +1,4 @@
-// How a story writes things down: an entry as index/term, a message as "from > to: what".
+// Formats scenario output. An entry is written as index/term, and a message as "from > to: body".
 import type { Entry, Message, Ready } from '../../src/index.js';
 
 export function showEntry({ index, term, kind, data, change }: Entry): string {
@@ -48,7 +48,7 @@ function showRound(round: number): string {
   return round === 0 ? '' : ` round ${round}`;
 }
 
-/** What a Ready wants done, messages aside. */
+/** Formats the effects of a Ready, except for its messages. */
 export function showReady(ready: Ready): readonly string[] {
   const { hardState, entries, snapshot, soft, wake, committed } = ready;
   const lines: string[] = [];

@@ -1,5 +1,6 @@
-// The stage of a story: a few members, a network that delivers when it is told to, disks that can be
-// held back, and a trace of everything that the cores want done. Nothing happens by itself.
+// The test cluster of a scenario: a few members, a network that delivers only on command, disks
+// whose saves can be delayed, and a trace of all effects. Nothing happens unless the script asks
+// for it.
 import { RaftNode, defaultConfig } from '../../src/index.js';
 import type {
   Entry,
@@ -19,7 +20,7 @@ type Actor = {
   hardState: HardState;
   snapshot: SnapshotMeta | undefined;
   entries: Entry[];
-  /** Readys that the disk has not answered. */
+  /** Readys whose saves have not completed. */
   unsaved: Ready[];
   held: boolean;
   token: number;
@@ -31,7 +32,7 @@ export class Story {
   readonly #actors = new Map<NodeId, Actor>();
   readonly #cuts = new Set<string>();
   #config: Partial<RaftConfig> = {};
-  /** Messages on their way, in the order in which they left. */
+  /** Messages in flight, in the order in which they were sent. */
   queue: Message[] = [];
   lines: string[] = [];
 
@@ -43,7 +44,7 @@ export class Story {
     this.#config = config;
   }
 
-  /** A member whose log goes on after entry 1, of term 1, which stands for the first membership. */
+  /** Adds a member whose `log` follows entry 1 of term 1, which represents the initial membership. */
   add(id: NodeId, voters: readonly NodeId[], log: readonly Term[]): void {
     const snapshot = voters.length === 0 ? undefined : { index: 1, term: 1, voters };
     const entries = log.map((entryTerm, i) => entry(i + 2, entryTerm));
@@ -58,14 +59,14 @@ export class Story {
     const actor = this.#actor(id);
     const { hardState, snapshot, entries } = actor;
     actor.core = new RaftNode(
-      // The shortest time-out, always: stories count ticks.
+      // Always use the shortest election timeout, because scenarios count ticks.
       { ...defaultConfig, ...this.#config, id, random: { next: () => 0 } },
       { hardState, snapshot, entries: [...entries] },
     );
     this.pump(id);
   }
 
-  /** Ends the process: what the disk has not answered is lost. */
+  /** Kills a member. Its unsaved writes are lost. */
   crash(id: NodeId): void {
     const actor = this.#actor(id);
     actor.core = undefined;
@@ -91,7 +92,7 @@ export class Story {
     this.#cuts.clear();
   }
 
-  /** Does what the core wants done, and shows it. */
+  /** Processes and prints all of a member's Readys. */
   pump(id: NodeId): void {
     const actor = this.#actor(id);
     while (actor.core?.hasReady() === true) {
@@ -108,7 +109,7 @@ export class Story {
     this.#actor(id).held = true;
   }
 
-  /** The disk answers everything that it was given. */
+  /** Completes all of a member's delayed saves. */
   release(id: NodeId): void {
     this.#actor(id).held = false;
     this.#save(id);
@@ -129,7 +130,7 @@ export class Story {
     core.compact(actor.snapshot, keepFrom);
   }
 
-  /** Delivers one message; a member that does not run does not hear it. */
+  /** Delivers one message, or drops it if the recipient is not running. */
   deliver(message: Message): void {
     const { core } = this.#actor(message.to);
     if (core === undefined) return;
@@ -140,7 +141,7 @@ export class Story {
     this.pump(message.from);
   }
 
-  /** Delivers everything, and what comes of it, until nothing is on its way. */
+  /** Delivers messages until none are in flight. */
   run(): void {
     for (let steps = 0; ; steps += 1) {
       const message = this.queue.shift();

@@ -1,11 +1,11 @@
-// The disk of one member. Saves become durable in order, each whole or not at all; several wait for
-// one sync. A crash keeps a random number of the saves that were on their way (the write may have
-// got through without an answer) and loses the rest.
+// The simulated disk of one member. Saves become durable atomically and in order, and several can
+// share one sync. A crash keeps a random prefix of the pending saves, since a write may complete
+// without being acknowledged, and loses the rest.
 import type { Prng } from '@corral/kit';
 import type { Entry, HardState, Message, Ready, Recovered, SnapshotMeta } from '../../src/index.js';
 import type { SimOptions } from './options.js';
 
-/** A snapshot with its bytes, which here are the hash of the log that it stands for. */
+/** A snapshot and its data. In the simulation, the data is the hash of the log that the snapshot covers. */
 export type StoredSnapshot = { readonly meta: SnapshotMeta; readonly state: number };
 
 type Save = {
@@ -21,7 +21,7 @@ export type DiskHost = {
   readonly options: SimOptions['disk'];
   now(): number;
   at(time: number, run: () => void): void;
-  /** Everything up to Ready `number` is durable. */
+  /** Called once all Readys up to `number` are durable. */
   onSaved(number: number, messages: readonly Message[]): void;
 };
 
@@ -32,7 +32,7 @@ export class Disk {
   entries: Entry[] = [];
   slowUntil = 0;
   #saves: Save[] = [];
-  /** A commit index that no sync has carried yet. */
+  /** A hard state with a new commit index that has not been synced yet. */
   #unsynced: HardState | undefined;
   #syncing = 0;
   #lastSyncAt = 0;
@@ -46,7 +46,7 @@ export class Disk {
     return this.entries.at(-1)?.index ?? this.snapshot?.meta.index ?? 0;
   }
 
-  /** True when the durable log holds the entry (or a snapshot stands for it). */
+  /** True if the entry is in the durable log or covered by a snapshot. */
   holds(index: number, term: number): boolean {
     if (index <= (this.snapshot?.meta.index ?? 0)) return true;
     const first = this.entries[0]?.index ?? Infinity;
@@ -58,7 +58,7 @@ export class Disk {
     return { hardState, snapshot: this.snapshot?.meta, entries: [...entries] };
   }
 
-  /** True when there was nothing to wait for: what the Ready needs is durable already. */
+  /** Starts saving a Ready. Returns true if it needs no sync and no earlier save is pending. */
   save(ready: Ready, snapshot: StoredSnapshot | undefined): boolean {
     const { number, hardState, entries, messagesAfterSave } = ready;
     if (!ready.mustSync && this.#saves.length === 0) {
@@ -70,7 +70,7 @@ export class Disk {
     return false;
   }
 
-  /** A snapshot that the member took itself is durable; entries before `keepFrom` go. */
+  /** Stores a snapshot that the member took itself, and discards the entries before `keepFrom`. */
   compact(snapshot: StoredSnapshot, keepFrom: number): void {
     this.snapshot = snapshot;
     this.entries = this.entries.filter(({ index }) => index >= keepFrom);

@@ -1,5 +1,5 @@
-// The simulation as a judge of planted bugs (@corral/mutants): seeds with a core that may be faulty, and
-// settings that bring about more often what only a rare schedule shows.
+// The entry point through which @corral/mutants runs the simulation against planted bugs. Its
+// presets bias the options toward schedules that are otherwise rare.
 import { RaftNode } from '../../src/index.js';
 import { Violation } from '../../src/testing/index.js';
 import { faultKinds } from './options.js';
@@ -17,14 +17,14 @@ const aims: Readonly<Record<string, Aim>> = {
   learners: aimAtLearners,
 };
 
-/** What goes wrong in a seed, if anything. */
+/** Runs one seed and returns its failure, if any. */
 export function failureOf(
   seed: number,
   aim: string,
 ): { readonly invariant: string; readonly message: string } | undefined {
   const { failure } = runSeed(seed, RaftNode, aims[aim]);
   if (failure === undefined) return undefined;
-  // A core that finds itself wrong throws: that ends the server.
+  // Any other error means that the core threw, which would crash a real server.
   const invariant = failure instanceof Violation ? failure.invariant : 'a member goes on';
   return { invariant, message: failure.message };
 }
@@ -40,7 +40,7 @@ const wideWindow = {
   maxUncommittedBytes: 1_000_000,
 };
 
-/** Old leaders that go on alone, with clients that believe them. */
+/** Deposed leaders keep running in isolation, and clients keep using them. */
 function aimAtOldLeaders(drawn: SimOptions): SimOptions {
   return {
     ...drawn,
@@ -56,7 +56,10 @@ function aimAtOldLeaders(drawn: SimOptions): SimOptions {
   };
 }
 
-/** The same, entry by entry, so that what an old leader left is not replaced in one step. */
+/**
+ * Like `oldLeadersPreset`, but with one entry per append, so that a deposed leader's leftover
+ * entries are not overwritten in one step.
+ */
 function aimAtLeftovers(drawn: SimOptions): SimOptions {
   const aimed = aimAtOldLeaders(drawn);
   return {
@@ -69,13 +72,13 @@ function aimAtLeftovers(drawn: SimOptions): SimOptions {
   };
 }
 
-/** Old leaders of five that keep a follower, whose clients read. */
+/** Five voters, where a deposed leader keeps a follower whose clients read. */
 function aimAtMinorities(drawn: SimOptions): SimOptions {
   const everyMs = { ...noFaults, partition: 300 };
   return { ...aimAtOldLeaders(drawn), voters: 5, everyMs };
 }
 
-/** Two voters, of which the leader is removed and may crash at that moment. */
+/** Two voters, where the leader is removed and may crash at that moment. */
 function aimAtLeavingLeaders(drawn: SimOptions): SimOptions {
   return {
     ...drawn,
@@ -87,7 +90,7 @@ function aimAtLeavingLeaders(drawn: SimOptions): SimOptions {
   };
 }
 
-/** Learners that are ahead of voters, who are few. */
+/** Few voters, with learners that get ahead of them. */
 function aimAtLearners(drawn: SimOptions): SimOptions {
   return {
     ...drawn,
@@ -99,7 +102,7 @@ function aimAtLearners(drawn: SimOptions): SimOptions {
   };
 }
 
-/** A snapshot every few entries, and nothing behind it; what was sent comes late, twice, or again. */
+/** Frequent snapshots that keep no log entries, on a network that delays, duplicates and replays messages. */
 function aimAtOldSnapshots(drawn: SimOptions): SimOptions {
   return {
     ...drawn,

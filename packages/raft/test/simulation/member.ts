@@ -1,5 +1,5 @@
-// One simulated member: a core, its disk, its state machine (a hash), and the host's loop in the
-// order that ready.ts demands.
+// One simulated member: a core, its disk, a state machine (a hash), and a host loop that follows
+// the contract in ready.ts.
 import type { Prng } from '@corral/kit';
 import type {
   Entry,
@@ -17,7 +17,7 @@ import type { StoredSnapshot } from './disk.js';
 import type { Packet } from './network.js';
 import type { World } from './world.js';
 
-/** Where a read was asked for, and what had been answered to clients by then. */
+/** `minIndex` is the highest index applied by any member when the read was requested. */
 type PendingRead = { readonly floor: number };
 
 const snapshotsKept = 8;
@@ -27,12 +27,13 @@ export class Member {
   readonly id: NodeId;
   readonly disk: Disk;
   readonly pendingReads = new Map<number, PendingRead>();
-  /** Commands that this member proposed as leader: index to term. */
+  /** Commands that this member proposed as leader, keyed by log index. */
   readonly pendingProposals = new Map<number, { readonly term: number; readonly id: number }>();
   core: RaftNode | undefined;
   view: View | undefined;
-  /** Switched off for good, until it is added again. */
+  /** True if the member was shut down after its removal. It restarts only if it is added again. */
   stopped = false;
+  /** Incremented on every start and crash, to invalidate scheduled events. */
   life = 0;
   paused = false;
   removed = false;
@@ -95,7 +96,7 @@ export class Member {
     this.disk.crash();
   }
 
-  /** Something happens to the core; the host's turn follows. A paused member sees it later. */
+  /** Passes an input to the core and then processes its Readys. A paused member defers the input. */
   input(run: (core: RaftNode) => void): void {
     const { core, life } = this;
     if (core === undefined) return;
@@ -112,7 +113,10 @@ export class Member {
     else this.#planTurn(this.#prng.next() * turnDelayMs);
   }
 
-  /** Goes on after a pause: with what waited first, or (a careless host) with a tick first. */
+  /**
+   * Resumes after a pause. Deferred inputs normally run first, but sometimes a tick precedes them,
+   * as on a careless host.
+   */
   resume(): void {
     this.paused = false;
     const held = this.#held;
@@ -137,7 +141,7 @@ export class Member {
     });
   }
 
-  /** A follower asks its leader. The question may come much later, also through a cut. */
+  /** A follower forwards the read to its leader. The request may arrive much later, even across a partition. */
   read(id: number): void {
     const world = this.#world;
     const floor = world.appliedMax;
@@ -163,7 +167,7 @@ export class Member {
   #planTick(): void {
     const { tickMs } = this.#world.options;
     const { life } = this;
-    // Clocks of members differ a little, and none is in step with another.
+    // Members' clocks run at slightly different rates and are not in phase.
     const rate = 0.8 + 0.4 * this.#prng.next();
     const next = (): void => {
       if (life !== this.life) return;
@@ -233,7 +237,7 @@ export class Member {
   }
 
   #onSaved(number: number, messages: readonly Message[]): void {
-    // Also a paused member's disk goes on; its answer waits.
+    // A paused member's disk keeps working, but the completion is deferred.
     this.input((core) => {
       core.saved(number);
       this.#send(messages);
@@ -275,7 +279,7 @@ export class Member {
     return snapshot;
   }
 
-  /** The state machine has come to `index`; its state is the hash of the log up to there. */
+  /** Records that the state machine has reached `index`. Its state is the hash of the log up to that index. */
   #reach(index: number, state: number): void {
     const { judge, verdicts } = this.#world;
     const same = judge.committed[index]?.chain === state;
@@ -324,7 +328,7 @@ export class Member {
     });
   }
 
-  /** An installed snapshot may be newer and still on its way to the disk. */
+  /** Reflects an installed snapshot, which may be newer than the one on disk while it is being saved. */
   #newestKnown(): number {
     return Math.max(0, this.core?.status().firstIndex ?? 0);
   }

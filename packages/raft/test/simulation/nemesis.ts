@@ -1,5 +1,5 @@
-// The faults. Each kind has a stream of chance of its own, so that switching one off leaves the
-// others as they were.
+// Injects faults. Each kind has its own random stream, so that disabling one does not change the
+// others.
 import type { Prng } from '@corral/kit';
 import type { Member } from './member.js';
 import { faultKinds } from './options.js';
@@ -35,7 +35,7 @@ export class Nemesis {
     }
   }
 
-  /** Ends all faults: everybody runs, everything arrives. */
+  /** Heals all faults, so that members run and messages arrive. */
   heal(): void {
     this.#ended = true;
     this.#world.network.heal();
@@ -82,7 +82,7 @@ export class Nemesis {
         leader?.input((core) => void core.transferLeadership(victim.id));
         break;
       case 'falseLeaderLost':
-        // No connection was lost: safety must not depend on the hint being true.
+        // The report is false, since no connection was lost. Safety must not depend on it.
         victim.input((core) => core.leaderLost(core.leader ?? victim.id));
         break;
       case 'campaign':
@@ -106,7 +106,8 @@ export class Nemesis {
       if (member.core === undefined && !member.stopped) member.start();
     });
     if (this.#world.options.everyMs.leaderLost === Infinity) return;
-    // Its connections are reset and dialling it is refused: true evidence, soon after.
+    // The other members soon notice the crash, because their connections are reset and reconnecting
+    // is refused.
     for (const other of this.#world.members) {
       if (other === member) continue;
       this.#later(5 * prng.next(), () => other.input((core) => core.leaderLost(id)));
@@ -135,7 +136,7 @@ export class Nemesis {
     });
   }
 
-  /** Cuts the leader off, in one direction or both; what it should hear may come late. */
+  /** Isolates the leader in one or both directions. Its incoming messages may be delayed instead. */
   #isolate(leader: Member, prng: Prng, lasting: number): void {
     const { members, network } = this.#world;
     const others = members.filter((member) => member !== leader && prng.next() < 0.9);
@@ -143,7 +144,7 @@ export class Nemesis {
     const deaf = prng.next() < 0.5;
     const clogged = !deaf && prng.next() < 0.7;
     for (const { id } of others) {
-      // The last heartbeats get out; their answers are what comes late.
+      // Let the last heartbeats through, so that their replies can arrive late.
       if (mute) this.#later(20 * prng.next(), () => network.cut(leader.id, id));
       if (deaf) network.cut(id, leader.id);
       if (clogged) network.clog(id, leader.id, this.#world.now + lasting * prng.next());
@@ -162,7 +163,7 @@ export class Nemesis {
       const [learner] = core.learners;
       const node = learner !== undefined && prng.next() < 0.6 ? learner : member.id;
       const isLearner = core.learners.has(node);
-      // A learner is promoted or removed; a newcomer begins as one or votes at once.
+      // A learner is promoted or removed. A new member joins as either a learner or a voter.
       const joins = isLearner || prng.next() < 0.5 ? 'add' : 'addLearner';
       const leaves = core.voters.has(node) || (isLearner && prng.next() < 0.3);
       const kind = prng.next() < 0.1 ? 'update' : leaves ? 'remove' : joins;

@@ -1,11 +1,11 @@
-// Directed links between members: delay, loss, duplicates, reordering, replay of old packets, and
-// cuts in one direction or both.
+// Simulates directed links between members, with delay, loss, duplication, reordering, replay of
+// old packets, and one-way or two-way partitions.
 import type { Prng } from '@corral/kit';
 import type { Message, NodeId } from '../../src/index.js';
 import type { StoredSnapshot } from './disk.js';
 import type { SimOptions } from './options.js';
 
-/** A message; a snapshot's bytes travel along. */
+/** A message, together with the snapshot data if it is a snapshot message. */
 export type Packet = { readonly message: Message; readonly snapshot: StoredSnapshot | undefined };
 
 export type NetworkHost = {
@@ -39,19 +39,19 @@ export class Network {
     this.#cut.delete(`${from}>${to}`);
   }
 
-  /** What is sent until `time` arrives after it, all at once. */
+  /** Holds back the messages sent before `time`, and delivers them together afterward. */
   clog(from: NodeId, to: NodeId, time: number): void {
     this.#clogged.set(`${from}>${to}`, time);
   }
 
-  /** Everything arrives from now on; nothing old comes back. */
+  /** From now on, every message arrives and none is replayed. */
   heal(): void {
     this.healed = true;
     this.#cut.clear();
     this.#clogged.clear();
   }
 
-  /** Gives false when the packet will not arrive. */
+  /** Returns false if the packet is dropped. */
   send(packet: Packet): boolean {
     const { from, to } = packet.message;
     const link = `${from}>${to}`;
@@ -83,7 +83,7 @@ export class Network {
       this.#lastArrival.set(link, at);
     }
     this.#host.at(at, () => {
-      // A cut also swallows what is on its way.
+      // Cutting a link also drops the packets in flight.
       if (!this.#cut.has(link)) this.#host.deliver(packet);
     });
   }

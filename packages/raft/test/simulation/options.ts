@@ -1,5 +1,6 @@
-// What one seed draws: the size of the cluster, the core's settings, and which faults are on and
-// how strong (swarm testing: with all faults always on, most bugs hide behind the others).
+// The options that each seed chooses at random: cluster size, core settings, and which faults are
+// enabled and how often they occur. This is swarm testing. With all faults always enabled, most
+// bugs would be masked by other faults.
 import type { Prng } from '@corral/kit';
 import { defaultConfig } from '../../src/index.js';
 import type { RaftConfig } from '../../src/index.js';
@@ -8,13 +9,13 @@ export type CoreSettings = Omit<RaftConfig, 'id' | 'random'>;
 
 export type SimOptions = {
   readonly voters: number;
-  /** Members that may be added later. */
+  /** Number of extra members that may be added later. */
   readonly spares: number;
   readonly core: CoreSettings;
   readonly tickMs: number;
-  /** How long the faults last. */
+  /** Duration of the fault phase. */
   readonly faultyMs: number;
-  /** Inputs gather for up to this long before the host has a turn. */
+  /** Maximum time for which the host batches inputs before it processes Readys. */
   readonly turnDelayMs: number;
   readonly snapshotEvery: number;
   readonly keepEntries: number;
@@ -27,12 +28,12 @@ export type SimOptions = {
     readonly reorder: boolean;
   };
   readonly disk: { readonly syncMs: number; readonly slowMs: number };
-  /** Mean time between two faults, per kind; Infinity: never. */
+  /** Mean interval between faults of each kind. Infinity disables the fault. */
   readonly everyMs: Readonly<Record<FaultKind, number>>;
   readonly proposeEveryMs: number;
   readonly readEveryMs: number;
   readonly commandBytes: number;
-  /** Removed members are switched off a moment after they have applied their removal. */
+  /** Whether members shut down shortly after applying their own removal. */
   readonly stopsRemoved: boolean;
 };
 

@@ -1,4 +1,4 @@
-// Runs one seed; a failure says which seed it was and how to see it again.
+// Runs one seed of the simulation. A failure reports the seed and how to replay it.
 import { Violation } from '../../src/testing/index.js';
 import type { Core } from './world.js';
 import { World } from './world.js';
@@ -23,14 +23,14 @@ export function runSeed(
   try {
     world.run();
   } catch (error) {
-    // Whatever a broken rule has led to, the rule comes first.
+    // Report the violated invariant in preference to any error that it caused.
     failure = world.verdicts.first ?? (error instanceof Error ? error : new Error(String(error)));
   }
   const { trace, events, now: virtualMs } = world;
   return { seed, trace, events, virtualMs, counts: world.verdicts.counts, failure };
 }
 
-/** The line that a failing seed prints. */
+/** Formats a failed seed, with the command that replays it. */
 export function replayLine({ seed, failure }: Outcome): string {
   const what = failure instanceof Violation ? failure.message : (failure?.stack ?? '');
   return `seed ${seed}: ${what}\n  CORRAL_SIM_SEED=${seed} npx vitest run packages/raft/test/simulation`;

@@ -1,6 +1,6 @@
-// Seeds of the simulated cluster: as many as the planted bugs of @corral/mutants need to be found.
-//   CORRAL_SIM_SEED=7 npx vitest run packages/raft/test/simulation      one seed
-//   CORRAL_SIM_SEEDS=100000 npx vitest run packages/raft/test/simulation   more of them
+// Runs the cluster simulation with enough seeds to catch the planted bugs of @corral/mutants.
+//   CORRAL_SIM_SEED=7 npx vitest run packages/raft/test/simulation          one seed
+//   CORRAL_SIM_SEEDS=100000 npx vitest run packages/raft/test/simulation    more seeds
 import { describe, expect, it } from 'vitest';
 import { RaftNode } from '../../src/index.js';
 import { replayLine, runSeed } from './run.js';
@@ -9,7 +9,7 @@ const single = process.env['CORRAL_SIM_SEED'];
 const seeds = Number(process.env['CORRAL_SIM_SEEDS'] ?? 200);
 const shards = 4;
 
-/** What has to have happened somewhere, or the simulation shows less than it claims. */
+/** Events that must occur across the seeds. Otherwise the simulation covers less than it claims. */
 const sometimes = [
   'elections',
   'committed entries',

@@ -1,4 +1,4 @@
-// The clients: they propose commands and ask for linearizable reads, mostly at the leader.
+// Simulated clients, which propose commands and request linearizable reads, mostly on the leader.
 import type { Prng } from '@corral/kit';
 import type { Member } from './member.js';
 import type { World } from './world.js';
@@ -21,8 +21,9 @@ export class Workload {
   }
 
   /**
-   * From now on one command and one read at a time, until the command is acknowledged. Gives a
-   * function that tells whether it is.
+   * Replaces the regular workload with a liveness probe, which sends one command and one read at a
+   * time until a command is acknowledged. Returns a function that reports whether that has
+   * happened.
    */
   startMarker(): () => boolean {
     this.#ended = true;
@@ -49,7 +50,7 @@ export class Workload {
 
   #target(): Member | undefined {
     const { members } = this.#world;
-    // Several members may believe that they lead; each has clients that believe it.
+    // Several members may believe that they are the leader, and each of them has clients.
     const leading = members.filter((member) => member.leads);
     if (this.#prng.next() < 0.8 && leading.length > 0) {
       return leading[this.#prng.below(leading.length)];

@@ -1,6 +1,7 @@
-// A whole cluster in one process: members, network, clients and faults over one heap of events on
-// virtual time. A seed determines everything. Two phases: faults, during which nothing wrong may
-// happen; then all is healed, and everything has to come right within a bounded time.
+// Simulates a whole cluster in one process. Members, network, clients and faults share one event
+// heap in virtual time, and the seed determines everything. A run has two phases. While faults are
+// injected, no invariant may be violated. After they are healed, the cluster must recover within a
+// bounded time.
 import { seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { Entry, MembershipChange, NodeId, RaftNode } from '../../src/index.js';
@@ -18,9 +19,9 @@ export type Core = typeof RaftNode;
 
 export type WorldOptions = {
   readonly seed: number;
-  /** The core under test: the real one, or one with a planted fault. */
+  /** The core under test, either the real one or one with a planted bug. */
   readonly core: Core;
-  /** Settings that replace what the seed drew. */
+  /** Adjusts the options that the seed has chosen. */
   readonly change?: (drawn: SimOptions) => SimOptions;
 };
 
@@ -45,7 +46,7 @@ export class World {
   events = 0;
   readonly #heap = new EventHeap<SimEvent>();
   readonly #byId = new Map<NodeId, Member>();
-  /** Commands that a client was told are done: id to index. */
+  /** Log index of each acknowledged command, keyed by command ID. */
   readonly #acknowledged = new Map<number, number>();
   #acknowledgedMax = 0;
 
@@ -75,7 +76,7 @@ export class World {
     this.#heap.add({ at: time, order: 0, run });
   }
 
-  /** Mixes a fact into the trace, so that two runs of one seed can be compared. */
+  /** Mixes a value into the trace hash, so that two runs of one seed can be compared. */
   note(fact: number): void {
     this.trace = mix(this.trace, fact);
   }
@@ -84,7 +85,7 @@ export class World {
     return this.#byId.get(id)!;
   }
 
-  /** The leader of the highest term, as far as anybody leads. */
+  /** The leader with the highest term, if there is any leader. */
   get leader(): Member | undefined {
     let best: Member | undefined;
     for (const member of this.members) {
@@ -118,7 +119,7 @@ export class World {
     });
   }
 
-  /** Both phases. Throws Violation. */
+  /** Runs both phases. Throws a `Violation` if an invariant is broken. */
   run(): void {
     this.#boot();
     this.workload.start();
@@ -161,11 +162,14 @@ export class World {
     member.receive(packet);
   }
 
-  /** After healing: one leader, all voters equal, everything that is asked gets its answer. */
+  /**
+   * After healing, the cluster must elect one leader, bring all members to the same log, and
+   * complete every request.
+   */
   #demandProgress(): void {
     const { electionTicks } = this.options.core;
     const timeoutMs = electionTicks * this.options.tickMs;
-    // A window of one small message takes a round trip and a sync for each entry.
+    // With a window of one small message, each entry takes a round trip and a sync.
     const deadline = this.now + 60 * timeoutMs + 1_000 + 120 * this.judge.committed.length;
     const marker = this.workload.startMarker();
     while (this.now < deadline) {
@@ -176,8 +180,9 @@ export class World {
     if (reason !== undefined) throw new Violation('liveness', reason);
     const { term } = this.leader!.core!;
     const { preVote, checkQuorum } = this.options.core;
-    // A removed member that goes on asking for votes raises its term. With neither it may depose any
-    // leader (4.2.3); with check-quorum alone it still may once, when the leader tells it of its removal.
+    // A removed member that keeps campaigning raises its term. Without PreVote and CheckQuorum, it
+    // can depose any leader (4.2.3). With CheckQuorum alone, it can still do so once, when the
+    // leader notifies it of its removal.
     const nobodyLeaves = this.options.everyMs.membership === Infinity;
     if (preVote || (checkQuorum && nobodyLeaves)) this.#runUntil(this.now + 5 * timeoutMs);
     if (this.leader?.core?.term !== term) {
@@ -186,7 +191,7 @@ export class World {
     this.#checkAcknowledged();
   }
 
-  /** What is not as it should be, if anything. */
+  /** Describes why the cluster has not converged, or returns undefined if it has. */
   #unsettled(marker: () => boolean): string | undefined {
     const leader = this.leader;
     if (leader?.core === undefined) return 'nobody leads';

@@ -1,4 +1,5 @@
-// One core on a bench: everything that it says is shown, and its disk answers when the test says so.
+// A test harness for a single Raft node. It exposes every message that the node sends, and lets the
+// test decide when saves complete.
 import { seededPrng } from '@corral/kit';
 import { RaftNode, defaultConfig } from '../../src/index.js';
 import type {
@@ -19,7 +20,7 @@ const noBytes = new Uint8Array(0);
 
 export type BenchOptions = {
   readonly voters?: readonly NodeId[];
-  /** The term of each entry of the log, from index 1 on. */
+  /** The term of each log entry, starting at index 1. */
   readonly log?: readonly Term[];
   readonly term?: Term;
   readonly vote?: NodeId;
@@ -36,7 +37,7 @@ export function change(kind: MembershipChange['kind'], node: NodeId): Membership
   return { kind, node, context: noBytes };
 }
 
-/** Member "a", by default of a, b and c, with a log of the given terms. */
+/** Runs member "a", by default in a cluster of a, b and c, with a log of the given terms. */
 export class Bench {
   readonly core: RaftNode;
   readonly reads: ReadState[] = [];
@@ -57,7 +58,7 @@ export class Bench {
     );
   }
 
-  /** Takes one Ready and leaves it unsaved. */
+  /** Takes one Ready without marking it as saved. */
   take(): Ready {
     const ready = this.core.ready();
     this.readys.push(ready);
@@ -68,7 +69,7 @@ export class Bench {
     return ready;
   }
 
-  /** Does all that is to be done, with a disk that answers at once; gives what was sent. */
+  /** Processes all Readys, saving each immediately, and returns the messages sent. */
   settle(): Message[] {
     const sent: Message[] = [];
     while (this.core.hasReady()) {
@@ -80,19 +81,19 @@ export class Bench {
     return sent;
   }
 
-  /** A message comes in; gives what was sent because of it. */
+  /** Delivers a message and returns the messages sent in response. */
   step(message: Message): Message[] {
     this.core.step(message);
     return this.settle();
   }
 
-  /** The same, but its one Ready stays unsaved. */
+  /** Delivers a message and returns the resulting Ready without saving it. */
   stepUnsaved(message: Message): Ready {
     this.core.step(message);
     return this.take();
   }
 
-  /** Proposes a command; gives what was sent, as the next two do. */
+  /** Proposes a command and returns the messages sent. */
   propose(): Message[] {
     this.core.propose(new Uint8Array(1));
     return this.settle();
@@ -108,7 +109,7 @@ export class Bench {
     return this.settle();
   }
 
-  /** Ticks until `isDone`, at the most `limit` times; gives the number of ticks. */
+  /** Ticks until `isDone` returns true, at most `limit` times. Returns the number of ticks. */
   tickUntil(done: () => boolean, limit = 100): number {
     for (let ticks = 0; ticks <= limit; ticks += 1) {
       if (done()) return ticks;
@@ -122,7 +123,7 @@ export class Bench {
     return this.settle();
   }
 
-  /** Becomes leader of a new term by the votes of `voters`. */
+  /** Wins an election in a new term with the votes of `voters`. */
   lead(...voters: readonly NodeId[]): Message[] {
     const sent = this.campaign();
     const { term } = this.core;
@@ -130,13 +131,13 @@ export class Bench {
     return sent;
   }
 
-  /** All that `from` acknowledges of this leader's log. */
+  /** Delivers an acknowledgment from `from` for the entries up to `index`. */
   acknowledge(from: NodeId, index: number): Message[] {
     return this.step(accept(from, this.core.term, index));
   }
 }
 
-/** A leader of a new term whose log is committed, and held by all voters. */
+/** Creates a leader in a new term, whose log is committed and replicated to all voters. */
 export function settledLeader(options: BenchOptions = {}): Bench {
   const bench = new Bench(options);
   const others = bench.core.status().voters.filter((id) => id !== 'a');
@@ -189,7 +190,6 @@ export function heartbeatReply(from: NodeId, term: Term, readRound: number): Mes
   return { kind: 'heartbeatReply', from, to: 'a', term, readRound };
 }
 
-/** What was sent, by kind. */
 export function ofKind<Kind extends Message['kind']>(
   messages: readonly Message[],
   kind: Kind,

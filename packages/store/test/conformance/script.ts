@@ -1,21 +1,21 @@
-// Runs conformance stories. A story is a text file of steps: comment lines, command lines, a line
-// "----" and what the store answered, up to an empty line (where there are several commands, each
-// answer repeats its command). One command per line:
+// Runs conformance scripts. A script is a text file of steps separated by blank lines. Each step
+// has comment lines, command lines, a "----" line and the store's output. If a step has several
+// commands, each output repeats its command. There is one command per line:
 //
 //   set|create|update|cas|delete|cad PATH [value=V] [dir] [exp=MS] [refresh] [unique]
 //                                         [recursive] [prevValue=V] [prevIndex=N]
 //   get PATH [recursive] [sorted]         expire NOW         fill COUNT PATH
 //   watch NAME PATH [recursive] [stream] [since=N]           close NAME
-//   reload                                (snapshot into a fresh store; watchers stay behind)
+//   reload                                (restores into a new store and drops watchers)
 //
-// Running a story with UPDATE_GOLDENS=1 writes the answers anew; review the difference.
+// Run with UPDATE_GOLDENS=1 to rewrite the recorded output, then review the diff.
 import { Store } from '@corral/store';
 import type { CommandResult, Event, NodeView, WriteCommand } from '@corral/store';
 import { snapshotOf } from '../commands.js';
 
 export type StoryOptions = { readonly historyMax?: number };
 
-/** The story with the answers that the store really gives. */
+/** Runs the script and returns it with the recorded output replaced by the actual output. */
 export function runStory(text: string, options: StoryOptions = {}): string {
   const runner = new StoryRunner(options);
   const steps = text.trim().split(/\n\n+/);

@@ -1,5 +1,5 @@
-// The store's rules once more, as plainly as possible: a flat map from path to node, a list of all
-// events, a list of watchers, everything found by looking at everything. Slow and obvious.
+// A slow but obviously correct model of the store: a flat map from path to node, a list of events
+// and a list of watchers. Every lookup is a linear scan.
 import type { Event, NodeView, WriteCommand } from '@corral/store';
 
 type NaiveNode = {
@@ -284,7 +284,7 @@ function lastName(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
-/** From the root down, without the path itself. */
+/** Returns the ancestors of `path`, starting at the root. */
 function ancestors(path: string): string[] {
   if (path === '/') return [];
   return [...ancestors(parent(path)), parent(path)];
