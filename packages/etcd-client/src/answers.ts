@@ -1,4 +1,4 @@
-// The JSON of the v2 API as typed data.
+// Parses the JSON responses of the v2 API into typed values.
 import { ClientError } from './errors.js';
 import type { HttpAnswer } from './request.js';
 
@@ -6,9 +6,9 @@ export type EtcdNode = {
   readonly key: string;
   readonly value: string | undefined;
   readonly dir: boolean;
-  /** RFC 3339, as the server wrote it. */
+  /** An RFC 3339 timestamp, exactly as the server sent it. */
   readonly expiration: string | undefined;
-  /** Seconds left, as the server reckoned. */
+  /** Remaining seconds, as computed by the server. */
   readonly ttl: number | undefined;
   readonly nodes: readonly EtcdNode[];
   readonly createdIndex: number;
@@ -19,7 +19,7 @@ export type KeyResponse = {
   readonly action: string;
   readonly node: EtcdNode;
   readonly prevNode: EtcdNode | undefined;
-  /** True for 201 (nothing was there before). */
+  /** True if the status was 201, which means that the key did not exist before. */
   readonly created: boolean;
   readonly etcdIndex: number;
   readonly raftIndex: number;
@@ -29,7 +29,7 @@ export type KeyResponse = {
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** A key answer or watch event. Throws ClientError with `code` when it is none. */
+/** Parses a key response or watch event. Throws a `ClientError` with `code` if the body is neither. */
 export function parseKeyResponse(
   answer: HttpAnswer & { readonly endpoint: string },
   code: 'E_BAD_ANSWER' | 'E_UNKNOWN_OUTCOME' = 'E_BAD_ANSWER',
@@ -56,7 +56,7 @@ export function parseKeyResponse(
   };
 }
 
-/** The error body of the v2 API, or undefined when it is none. */
+/** Parses a v2 error body. Returns undefined if the body is not a v2 error. */
 export function parseError(
   answer: HttpAnswer,
 ): { errorCode: number; message: string; cause: string; index: number } | undefined {
@@ -70,7 +70,7 @@ export function parseError(
   };
 }
 
-/** An object, or undefined when the text is none. */
+/** Returns undefined unless `body` is valid JSON for an object or array. */
 export function parseJson(body: string): Json | undefined {
   try {
     const parsed: unknown = JSON.parse(body);

@@ -1,28 +1,37 @@
-// The differences between the APIs when a request finds its endpoint. From 3.4 on, etcd does not speak that of v2
-// by default.
+// How the v2 and v3 APIs differ when a client decides whether to try another endpoint. Since 3.4,
+// etcd does not serve the v2 API by default.
 import { failures } from '@corral/etcd3';
 import { parseError, parseJson } from './answers.js';
 import type { Exchange, HttpAnswer } from './request.js';
 
 export type ApiRules = {
-  /** Why an endpoint that knows no path of the API lacks it, and the cure; undefined when it is no etcd. */
+  /**
+   * For an endpoint that responded "unknown path", explains why it lacks this API and how to fix
+   * that. Resolves to undefined if the server is not an etcd that lacks the API.
+   */
   readonly whyUnfit: (
     connections: Pick<Exchange, 'exchange'>,
     endpoint: string,
     signal?: AbortSignal,
   ) => Promise<string | undefined>;
-  /** The server says by this answer that it did not take a write, so that it may be asked elsewhere. */
+  /**
+   * Whether the response proves that the server did not accept a write, which can then be retried
+   * on another endpoint.
+   */
   readonly isUntaken: (answer: HttpAnswer) => boolean;
-  /** This member never serves the call, and others do. */
+  /** Whether the response says that this member never serves the call, although other members do. */
   readonly isUnserved: (answer: HttpAnswer) => boolean;
 };
 
 const askTimeoutMs = 2_000;
 
-/** Whether the server knows no such path, as it says itself; a missing key or lease is told in other words. */
+/**
+ * Whether the response is the server's 404 for an unknown path. The 404 for a missing key or lease
+ * has a different message.
+ */
 export function isUnknownPath({ status, body }: Pick<HttpAnswer, 'status' | 'body'>): boolean {
   if (status !== 404) return false;
-  // The v3 API has JSON for it from etcd 3.5 on.
+  // Since etcd 3.5, the v3 API wraps the message in JSON.
   const message = parseJson(body)?.['message'];
   const words = typeof message === 'string' ? message : body;
   return /^(404 page not found|not found)$/i.test(words.trim());
@@ -34,7 +43,10 @@ export const v2Rules: ApiRules = {
   isUnserved: () => false,
 };
 
-/** Why an etcd knows no path of the v2 API, and the cure; undefined when it is another server. */
+/**
+ * Explains why the etcd at `endpoint` does not serve the v2 API, and how to fix that. Resolves to
+ * undefined if the server is not etcd 3 or later.
+ */
 export async function whyWithoutV2(
   connections: Pick<Exchange, 'exchange'>,
   endpoint: string,
@@ -44,7 +56,7 @@ export async function whyWithoutV2(
   return version === undefined ? undefined : withoutV2(version);
 }
 
-/** Undefined for versions that always have the v2 API. */
+/** Returns undefined for etcd versions that always serve the v2 API. */
 export function withoutV2(version: string): string | undefined {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   if (major < 3) return undefined;
@@ -56,9 +68,10 @@ export function withoutV2(version: string): string | undefined {
 }
 
 /**
- * Answers by which a server says that it did not take a write, so that it may be asked elsewhere:
- * a member without a leader, a member that drains (both code 300), a proxy without members. A bare
- * 503 is no such word: a gateway also says it when the connection broke after the write was sent.
+ * Whether the response proves that the server did not accept a write, which can then be retried on
+ * another endpoint. This holds for a member that has no leader or is shutting down (both code 300),
+ * and for a proxy without members. A bare 503 proves nothing, because a gateway also returns it
+ * when the connection broke after the write was forwarded.
  */
 function isUntakenByV2(answer: HttpAnswer): boolean {
   if (answer.status !== 500 && answer.status !== 503) return false;
@@ -78,14 +91,14 @@ export const v3Rules: ApiRules = {
           'in the test library, set enableV3)';
   },
   isUntaken: isUntakenByV3,
-  // 400 from etcd 3.6 on, 503 before.
+  // The status is 400 since etcd 3.6, and 503 in older versions.
   isUnserved: ({ status, body }) =>
     status >= 400 && parseJson(body)?.['message'] === failures.notForLearners.message,
 };
 
 /**
- * A member that cannot take the write yet (400 from etcd 3.6 on, 503 before) or knows of no leader, or a proxy
- * without members.
+ * Whether the response comes from a member that cannot accept the write yet (400 since etcd 3.6,
+ * 503 before), a member without a leader, or a proxy without members.
  */
 function isUntakenByV3(answer: HttpAnswer): boolean {
   if (answer.status !== 503 && answer.status !== 400) return false;
@@ -94,7 +107,7 @@ function isUntakenByV3(answer: HttpAnswer): boolean {
   return isJudged || isProxyAlone(answer);
 }
 
-/** As `GET /version` names it; undefined when that is no answer of an etcd. */
+/** Returns the version that `GET /version` reports, or undefined if no etcd responded. */
 async function versionOf(
   connections: Pick<Exchange, 'exchange'>,
   endpoint: string,
@@ -106,7 +119,7 @@ async function versionOf(
   return typeof version === 'string' ? version : undefined;
 }
 
-/** The words of a proxy that knows no member. */
+/** Whether the response is the error of a proxy that knows no members. */
 function isProxyAlone({ body }: HttpAnswer): boolean {
   const message = parseJson(body)?.['message'];
   return typeof message === 'string' && /^(http)?proxy: zero endpoints/.test(message);

@@ -1,20 +1,21 @@
-// Users, roles and the switch of auth. (etcd 2.3 documentation, auth_api.md)
+// Client for the v2 auth API, which manages users and roles and turns authentication on and off
+// (etcd 2.3 documentation, auth_api.md).
 import { percentEncoded } from '@corral/kit';
 import { askJson } from './client.js';
 import type { CallOptions, EtcdSender } from './client.js';
 
-/** Patterns of keys: exact, or a prefix when they end with "*". */
+/** Key patterns. A pattern that ends with "*" matches a prefix, and any other matches one key exactly. */
 export type Permissions = { readonly read: readonly string[]; readonly write: readonly string[] };
 
 export type RoleInfo = { readonly name: string; readonly permissions: Permissions };
 
 export type UserInfo = {
   readonly name: string;
-  /** Names only. */
+  /** The names of the user's roles. */
   readonly roles: readonly string[];
 };
 
-/** Every method rejects with ClientError E_AUTH_REFUSED when the cluster refuses. */
+/** Every method throws a `ClientError` with code E_AUTH_REFUSED if the cluster rejects the request. */
 export class AuthApi {
   readonly #sender: EtcdSender;
 
@@ -26,7 +27,10 @@ export class AuthApi {
     return (await this.#ask('GET', 'enable', options))['enabled'] === true;
   }
 
-  /** Needs a user root. From then on guests may do what the role guest permits. */
+  /**
+   * Requires that the user "root" exists. Afterwards, requests without credentials have the
+   * permissions of the role "guest".
+   */
   async enable(options: CallOptions = {}): Promise<void> {
     await this.#ask('PUT', 'enable', options);
   }
@@ -35,7 +39,7 @@ export class AuthApi {
     await this.#ask('DELETE', 'enable', options);
   }
 
-  /** Sorted by name. */
+  /** Lists the users, sorted by name. */
   async users(options: CallOptions = {}): Promise<readonly UserInfo[]> {
     return list((await this.#ask('GET', 'users', options))['users']).map(parseUser);
   }
@@ -71,7 +75,7 @@ export class AuthApi {
     await this.#ask('PUT', userPath(name), options, body);
   }
 
-  /** Sorted by name; root is always there. */
+  /** Lists the roles, sorted by name. The role "root" always exists. */
   async roles(options: CallOptions = {}): Promise<readonly RoleInfo[]> {
     return list((await this.#ask('GET', 'roles', options))['roles']).map(parseRole);
   }
@@ -119,7 +123,7 @@ function rolePath(name: string): string {
   return `roles/${percentEncoded(name)}`;
 }
 
-/** Roles come whole, with what they permit, or as names. */
+/** The server sends a user's roles either as objects with their permissions or as names. */
 function parseUser(value: unknown): UserInfo {
   const json = object(value);
   const roles = list(json['roles']).map((role) => text(object(role)['role'] ?? role));

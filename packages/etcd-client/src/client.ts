@@ -1,6 +1,6 @@
-// The part that clients of both APIs share: a sender knows all endpoints of a cluster, asks the next one when
-// a request was not taken, and never repeats a write whose outcome is unknown (a time-out is "unknown", never
-// "failed").
+// Endpoint failover, shared by the v2 and v3 clients. A sender tries the next endpoint when a
+// request was not accepted, and never retries a write whose outcome is unknown. A timeout counts as
+// an unknown outcome, never as a failure.
 import { backoff, errorMessage, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { Endpoints } from './endpoints.js';
@@ -18,45 +18,49 @@ import type {
 import { isUnknownPath, v2Rules } from './api-rules.js';
 import type { ApiRules } from './api-rules.js';
 
-/** Timers of a busy process may end so much too early by its clock. */
+/** In a busy process, a timer may fire this much earlier than the clock says it should. */
 const timerSlackMs = 10;
 
 export type EtcdClientOptions = ConnectionOptions & {
   /** Client URLs of members or proxies, in order of preference. */
   readonly endpoints: readonly string[];
-  /** For one request over all its attempts; default 10,000. */
+  /** Timeout for one request, including all retries. Defaults to 10,000. */
   readonly timeoutMs?: number;
   /**
-   * For the answer of one endpoint; default none. A read goes on to the next endpoint after it, the
-   * outcome of a write is unknown.
+   * Timeout for the response of a single endpoint (default: none). When it expires, a read moves on
+   * to the next endpoint, and a write has an unknown outcome.
    */
   readonly headerTimeoutMs?: number;
   /**
-   * How often each endpoint is asked while nobody takes a request; default: again and again, until its
-   * time is over. etcd's own client asks once. (etcd 2.3, client/client.go)
+   * How many times each endpoint is tried while none accepts the request. By default, retries
+   * continue until the request times out. etcd's own client tries each once (etcd 2.3,
+   * client/client.go).
    */
   readonly rounds?: number;
-  /** Default: that of the system. */
+  /** Defaults to the system clock. */
   readonly clock?: Clock | undefined;
-  /** Carries requests instead of HTTP connections, as in a simulation. */
+  /** A transport to use in place of HTTP connections, for example in a simulation. */
   readonly exchange?: Exchange | undefined;
 };
 
 export type CallOptions = {
   readonly signal?: AbortSignal | undefined;
-  /** Milliseconds for the whole call. */
+  /** Timeout for the whole call, including retries. */
   readonly timeoutMs?: number | undefined;
 };
 
-/** A request that an endpoint did not take, and why. */
+/** An endpoint that did not accept a request, and the cause. */
 export type Attempt = {
   readonly endpoint: string;
   readonly cause: unknown;
-  /** It is an etcd that does not serve this API. */
+  /** True if the endpoint is an etcd that does not serve this API. */
   readonly lacksApi?: boolean | undefined;
 };
 
-/** The last of an endpoint: how it failed, or a server error that was no answer to the request. */
+/**
+ * The most recent failure of an endpoint, which is either a transport failure or an error response
+ * that allows a retry.
+ */
 type Failed = {
   readonly cause: unknown;
   readonly kind: HttpFailure['kind'] | 'refused' | 'unserved';
@@ -64,21 +68,21 @@ type Failed = {
   readonly lacksApi?: boolean;
 };
 
-/** Between two rounds: a cluster that elects a leader needs a moment, one that starts some more. */
+/** Backoff between rounds. A leader election takes a moment, and a cluster that is starting takes longer. */
 const [pauseFirstMs, pauseMaxMs] = [20, 500];
 
-/** An answer and where it came from. */
+/** A response and the endpoint that sent it. */
 export type Answered = HttpAnswer & { readonly endpoint: string };
 
 /**
- * Sends requests to whichever endpoint takes them. The keys, watch and members modules build on
- * `send`; programs use EtcdClient.
+ * Sends each request to the first endpoint that accepts it. The keys, watch and members modules
+ * build on `send`. Applications use `EtcdClient` instead.
  */
 export class EtcdSender {
   readonly endpoints: Endpoints;
   readonly connections: Exchange;
   readonly clock: Clock;
-  /** For a request that names no other time. */
+  /** The default timeout of a request. */
   readonly timeoutMs: number;
   readonly #headerTimeoutMs: number;
   readonly #rounds: number;
@@ -95,12 +99,13 @@ export class EtcdSender {
   }
 
   /**
-   * The answer of the first endpoint that takes the request; they are asked one after the other, and
-   * after a pause again. `idempotent` requests (reads) are also repeated elsewhere when an answer got
-   * lost, was a server error, or takes longer than a fair share of the time; when no endpoint does
-   * better, the last server error is the answer. Rejects with ClientError E_NO_ENDPOINT (nobody took
-   * it) or E_UNKNOWN_OUTCOME (a write was sent and no answer came), or with the reason of the signal: a
-   * write that was aborted may have happened.
+   * Tries the endpoints in order, with a backoff between rounds, and returns the response of the
+   * first one that accepts the request. An `idempotent` request (a read) is also retried on the
+   * next endpoint if its response is lost, is a server error, or takes longer than the endpoint's
+   * share of the timeout. If no endpoint does better, the last server error is returned.
+   * Rejects with a `ClientError`: E_NO_ENDPOINT if no endpoint accepted the request, or
+   * E_UNKNOWN_OUTCOME if a write was sent and no response arrived. If the signal aborts, rejects
+   * with its reason. An aborted write may have been applied.
    */
   async send(
     request: Omit<HttpRequest, 'timeoutMs'>,
@@ -115,7 +120,8 @@ export class EtcdSender {
       if (answer !== undefined) return answer;
       const pauseMs = pauses.next();
       const leftMs = deadline - this.clock.now() - pauseMs;
-      // A write that is cut off has an unknown fate; that it was refused is the better answer.
+      // Retry a write only if there is time for a full round. A write that is cut off has an
+      // unknown outcome, which is less useful to the caller than a definite rejection.
       const neededMs = options.idempotent ? 0 : this.clock.now() - begun;
       const isHopeless = [...failed.values()].every(
         ({ kind }) => kind === 'unusable' || kind === 'unserved',
@@ -141,7 +147,7 @@ export class EtcdSender {
     );
   }
 
-  /** One round; `failed` is what the last one has left, and what this one leaves. */
+  /** Runs one round. `failures` holds the failures of earlier rounds and is updated with those of this round. */
   async #askAll(
     request: Omit<HttpRequest, 'timeoutMs'>,
     options: {
@@ -152,7 +158,7 @@ export class EtcdSender {
   ): Promise<Answered | undefined> {
     const { idempotent, deadline, failed } = options;
     const urls = [...this.endpoints.list()];
-    // Who could not even be reached the last time needs no share of the time.
+    // Reserve no share of the timeout for an endpoint that was unreachable on its last attempt.
     const needsTime = (url: string): boolean =>
       !['not-sent', 'unusable'].includes(failed.get(url)?.kind ?? '');
     for (const [i, endpoint] of urls.entries()) {
@@ -198,7 +204,10 @@ export class EtcdSender {
   }
 }
 
-/** No other endpoint would say anything else; 501 is for calls that the API has and the store lacks. */
+/**
+ * Whether every other endpoint would return the same status. 501 means that the call is part of the
+ * API but the store does not implement it.
+ */
 function isFinal(status: number): boolean {
   return status < 500 || status === 501;
 }
@@ -220,8 +229,9 @@ function unknownOutcome(
 type Json = Readonly<Record<string, unknown>>;
 
 /**
- * Asks one of the APIs for members and users. Rejects with ClientError: the `code` of a refusal, or
- * E_UNKNOWN_OUTCOME; `checkHint` says how to find out what became of a change.
+ * Sends a JSON request to the members or auth API. Rejects with a `ClientError` that has `code` if
+ * the server rejects the request, or E_UNKNOWN_OUTCOME if a change may have been applied.
+ * `checkHint` tells the user how to find out whether it was.
  */
 export async function askJson(
   sender: EtcdSender,
@@ -244,7 +254,7 @@ export async function askJson(
   throw new ClientError('E_UNKNOWN_OUTCOME', said + cure, { details });
 }
 
-/** Throws what a key request's unsuccessful answer means. */
+/** Throws the error that corresponds to an unsuccessful response from the keys API. */
 export function throwAnswer(answer: Answered, write: boolean): never {
   const error = parseError(answer);
   if (error === undefined) {

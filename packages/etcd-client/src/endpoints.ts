@@ -1,10 +1,10 @@
-// Which endpoint is asked first. The one that answered last stays first; one that failed goes to
-// the end of the list.
+// The order in which endpoints are tried. The last endpoint that responded stays first, and one
+// that failed moves to the end of the list.
 
-/** Where etcd's own clients look for it. */
+/** The default endpoints of etcd's own clients. */
 export const defaultEndpoints = 'http://127.0.0.1:2379,http://127.0.0.1:4001';
 
-/** The URLs of a list with commas; `http://` may be left out. */
+/** Parses a comma-separated list of URLs. The scheme defaults to `http://`. */
 export function readEndpointList(text: string): readonly string[] {
   return text
     .split(',')
@@ -20,16 +20,18 @@ export class Endpoints {
     this.#urls = [...new Set(urls.map(withoutSlash))];
   }
 
-  /** In order of preference. */
+  /** Returns the URLs in order of preference. */
   list(): readonly string[] {
     return this.#urls;
   }
 
+  /** Records a failure. If `url` is the preferred endpoint, it moves to the end. */
   failed(url: string): void {
     if (this.#urls[0] !== url) return;
     this.#urls = [...this.#urls.slice(1), url];
   }
 
+  /** Records a successful response, which makes `url` the preferred endpoint. */
   answered(url: string): void {
     if (this.#urls[0] === url || !this.#urls.includes(url)) return;
     this.#urls = [url, ...this.#urls.filter((other) => other !== url)];

@@ -1,16 +1,15 @@
-// What can go wrong between a client and a cluster. The one question that matters to a caller of a
-// write is answered by the class: did the cluster refuse it, was it never sent, or is its fate
-// unknown?
+// The client's errors. Their class and code tell the caller of a write whether the cluster rejected
+// it, it was never sent, or its outcome is unknown.
 import { CodedError } from '@corral/kit';
 
-/** The cluster answered with an error of the v2 API (errorCode 100 to 5xx). Nothing was changed. */
+/** The cluster responded with a v2 API error (`errorCode` 100 to 5xx). Nothing was changed. */
 export class EtcdApiError extends CodedError<'E_ETCD_API'> {
   /** etcd's own code, for instance 100 (key not found). */
   readonly errorCode: number;
   readonly reason: string;
-  /** etcd's `cause`, usually the key. */
+  /** The `cause` field of etcd's error, which is usually the key. */
   readonly what: string;
-  /** The store index at the time. */
+  /** The store index when the error occurred. */
   readonly index: number;
   readonly status: number;
 
@@ -34,28 +33,31 @@ export class EtcdApiError extends CodedError<'E_ETCD_API'> {
 }
 
 export type ClientErrorCode =
-  /** No endpoint took the request: nothing was sent, or every server said that it did not take it. */
+  /**
+   * No endpoint accepted the request. Either nothing was sent, or every server reported that it did
+   * not accept it.
+   */
   | 'E_NO_ENDPOINT'
-  /** The request was sent and no answer came: a write may or may not have happened. */
+  /** The request was sent and no response arrived. A write may or may not have been applied. */
   | 'E_UNKNOWN_OUTCOME'
-  /** An answer that is none of etcd's. */
+  /** The response is not a valid etcd response. */
   | 'E_BAD_ANSWER'
-  /** The members API refused (status and message in the text). */
+  /** The members API rejected the request. The error message contains the status and the reason. */
   | 'E_MEMBER_REFUSED'
-  /** The auth API refused (status and message in the text). */
+  /** The auth API rejected the request. The error message contains the status and the reason. */
   | 'E_AUTH_REFUSED';
 
 export class ClientError extends CodedError<ClientErrorCode> {}
 
-/** Missing key, failed comparison, key that is there already. */
+/** etcd's error codes for "Key not found", "Compare failed" and "Key already exists". */
 const unmet: ReadonlySet<number> = new Set([100, 101, 105]);
 
-/** True when the condition of a request did not hold. */
+/** Whether a request failed because its precondition did not hold. */
 export function isUnmetCondition(error: unknown): error is EtcdApiError {
   return error instanceof EtcdApiError && unmet.has(error.errorCode);
 }
 
-/** True for an API error with etcd's `errorCode`. */
+/** Whether `error` is an `EtcdApiError` with the given `errorCode`. */
 export function isEtcdError(error: unknown, errorCode: number): error is EtcdApiError {
   return error instanceof EtcdApiError && error.errorCode === errorCode;
 }

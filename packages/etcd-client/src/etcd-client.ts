@@ -1,4 +1,4 @@
-// What programs use: one object per cluster.
+// The v2 client that applications use, with one instance per cluster.
 import type { KeyResponse } from './answers.js';
 import { AuthApi } from './auth.js';
 import { EtcdSender } from './client.js';
@@ -21,7 +21,7 @@ export class EtcdClient {
     this.auth = new AuthApi(this.#sender);
   }
 
-  /** Endpoints in the present order of preference. */
+  /** The endpoints in their current order of preference. */
   get endpoints(): readonly string[] {
     return this.#sender.endpoints.list();
   }
@@ -31,8 +31,8 @@ export class EtcdClient {
   }
 
   /**
-   * Replaces the endpoints by what the members advertise. The given ones stay when the members
-   * advertise nothing.
+   * Replaces the endpoints with the client URLs that the members advertise. Keeps the current
+   * endpoints if the members advertise none.
    */
   async sync(options: CallOptions = {}): Promise<void> {
     const members = await this.members.list(options);
@@ -40,12 +40,12 @@ export class EtcdClient {
     if (urls.length > 0) this.#sender.endpoints.replace(urls);
   }
 
-  /** Knows these endpoints too; the present ones stay first. */
+  /** Adds endpoints after the existing ones. */
   addEndpoints(urls: readonly string[]): void {
     this.#sender.endpoints.replace([...this.endpoints, ...urls]);
   }
 
-  /** Ends idle connections; requests on their way fail. */
+  /** Closes all connections. Requests in flight fail. */
   close(): void {
     this.#sender.close();
   }

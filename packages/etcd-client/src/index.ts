@@ -1,4 +1,4 @@
-// The names that other packages may use.
+// The package's public exports.
 
 export { EtcdClient } from './etcd-client.js';
 export type { CallOptions, EtcdClientOptions } from './client.js';
@@ -13,6 +13,6 @@ export { defaultEndpoints, readEndpointList } from './endpoints.js';
 export { Connections } from './request.js';
 export type { Exchange, HttpAnswer, HttpFailure, HttpRequest, HttpResult } from './request.js';
 export { isUnknownPath, whyWithoutV2 } from './api-rules.js';
-// the peer port's side door
+// Cluster membership as served on the peer port.
 export { fetchCluster, parseMembers, renderMembers } from './peer-info.js';
 export type { RemoteCluster, RemoteMember } from './peer-info.js';

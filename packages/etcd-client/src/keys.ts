@@ -1,4 +1,4 @@
-// Keys: read, write, compare, delete. (etcd 2.3 documentation, api.md)
+// Client for the v2 keys API: get, set, compare-and-swap and delete (etcd 2.3 documentation, api.md).
 import { percentEncoded } from '@corral/kit';
 import { parseKeyResponse } from './answers.js';
 import type { KeyResponse } from './answers.js';
@@ -8,12 +8,12 @@ import type { CallOptions, EtcdSender } from './client.js';
 export type GetOptions = CallOptions & {
   readonly recursive?: boolean;
   readonly sorted?: boolean;
-  /** Linearizable; without it any member answers from what it has. */
+  /** Makes the read linearizable. Otherwise a member responds from its local state, which may be stale. */
   readonly quorum?: boolean;
 };
 
 export type SetOptions = CallOptions & {
-  /** Seconds. */
+  /** Time to live in seconds. */
   readonly ttl?: number | undefined;
   readonly dir?: boolean;
   readonly prevValue?: string | undefined;
@@ -36,7 +36,7 @@ export class Keys {
     this.#sender = sender;
   }
 
-  /** Rejects with EtcdApiError 100 when the key is missing. The root's own key is ''. */
+  /** Rejects with `EtcdApiError` 100 if the key does not exist. The key of the root node is ''. */
   async get(key: string, options: GetOptions = {}): Promise<KeyResponse> {
     const { recursive, sorted, quorum } = options;
     const query = form({ quorum, recursive, sorted });
@@ -51,23 +51,28 @@ export class Keys {
   }
 
   /**
-   * Sets, creates (prevExist false), updates (prevExist true) or compares and swaps. An undefined
-   * value with `refresh` or `dir` sends none.
-   * Rejects with EtcdApiError 101, 105, 100 ... when the store refuses, ClientError otherwise.
+   * Sets, creates (`prevExist: false`), updates (`prevExist: true`) or compares and swaps a key.
+   * With `refresh` or `dir`, pass an undefined `value` to send no value. Rejects with an
+   * `EtcdApiError` (100, 101, 105, ...) if the store rejects the write, and with a `ClientError` on
+   * other failures.
    */
   set(key: string, value: string | undefined, options: SetOptions = {}): Promise<KeyResponse> {
     const { ttl, dir, prevValue, prevIndex, prevExist, refresh } = options;
-    // Conditions in the query and content in the form, in order: as etcd's own client sends them.
+    // Like etcd's own client, send conditions in the query and content in the form body, both
+    // sorted by name.
     const query = form({ dir, prevExist, prevIndex, prevValue, refresh });
     return this.#write('PUT', keyPath(key, query), options, form({ ttl, value }));
   }
 
-  /** Creates a key with a generated, ordered name below the directory `key`. */
+  /** Creates an in-order key, whose name the server generates, in the directory `key`. */
   createInOrder(key: string, value: string, options: SetOptions = {}): Promise<KeyResponse> {
     return this.#write('POST', keyPath(key), options, form({ ttl: options.ttl, value }));
   }
 
-  /** Removes a key; a directory needs `dir` (empty) or `recursive`. Rejects as `set` does. */
+  /**
+   * Deletes a key. Deleting a directory requires `recursive`, or `dir` if it is empty. Rejects with
+   * the same errors as `set`.
+   */
   delete(key: string, options: DeleteOptions = {}): Promise<KeyResponse> {
     const { recursive, dir, prevValue, prevIndex } = options;
     const query = form({ dir, prevIndex, prevValue, recursive });
@@ -90,7 +95,7 @@ export class Keys {
   }
 }
 
-/** `/v2/keys` and the key, each segment percent-encoded. */
+/** Builds the request path of `key` under `/v2/keys`, with each segment percent-encoded. */
 export function keyPath(key: string, query = ''): string {
   const segments = key.split('/').filter((segment) => segment !== '');
   const path = ['/v2/keys', ...segments.map(percentEncoded)].join('/');

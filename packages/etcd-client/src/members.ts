@@ -1,12 +1,12 @@
-// Members, health and version of a cluster. (etcd 2.3 documentation, members_api.md)
+// Client for the v2 members API (etcd 2.3 documentation, members_api.md).
 import { parseJson } from './answers.js';
 import { askJson } from './client.js';
 import type { CallOptions, EtcdSender } from './client.js';
 
 export type MemberInfo = {
-  /** Hex. */
+  /** The member ID in hexadecimal. */
   readonly id: string;
-  /** '' until the member has started. */
+  /** Empty until the member has started. */
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
@@ -24,7 +24,7 @@ export class MembersApi {
     return Array.isArray(json['members']) ? json['members'].map(parseMember) : [];
   }
 
-  /** Undefined while there is no leader. */
+  /** Resolves to undefined while the cluster has no leader. */
   async leader(options: CallOptions = {}): Promise<MemberInfo | undefined> {
     const { signal, timeoutMs } = options;
     const answer = await this.#sender.send(

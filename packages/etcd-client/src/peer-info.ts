@@ -1,11 +1,11 @@
-// What other members say of their cluster on their peer port: GET /members. Ids there are decimal
-// numbers above 2^53, so they are read as text.
+// Reads a cluster's membership from `GET /members` on a member's peer port. That response has IDs
+// as decimal numbers that can exceed 2^53, so they are parsed as strings.
 import type { Dialling } from '@corral/kit';
 import { ClientError } from './errors.js';
 import { Connections } from './request.js';
 
 export type RemoteMember = {
-  /** Hex without leading zeros. */
+  /** The member ID in hexadecimal, without leading zeros. */
   readonly id: string;
   readonly name: string;
   readonly peerUrls: readonly string[];
@@ -18,14 +18,14 @@ export type RemoteCluster = {
 };
 
 export type FetchOptions = Dialling & {
-  /** For each peer. */
+  /** Timeout for each peer. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 };
 
 /**
- * Asks each peer in turn; undefined when none gives a cluster of at least one member within
- * `timeoutMs` each, or `signal` aborts.
+ * Queries the peers in order and returns the first cluster that has at least one member. Resolves
+ * to undefined if no peer returns one within `timeoutMs`, or if `signal` aborts.
  */
 export async function fetchCluster(
   peerUrls: readonly string[],
@@ -64,7 +64,7 @@ async function fetchFrom(url: string, options: FetchOptions): Promise<RemoteClus
   }
 }
 
-/** The JSON array of the peer port; ids become hex. */
+/** Parses the JSON array that the peer port serves, and converts the IDs to hexadecimal. */
 export function parseMembers(text: string): RemoteMember[] {
   const quoted = text.replace(/"id":\s*(\d+)/g, '"id":"$1"');
   const parsed = JSON.parse(quoted) as {
@@ -81,7 +81,7 @@ export function parseMembers(text: string): RemoteMember[] {
   }));
 }
 
-/** The same array as this server answers it. */
+/** Formats members as the JSON array that the peer port serves. The inverse of `parseMembers`. */
 export function renderMembers(members: readonly RemoteMember[]): string {
   const items = members.map(({ id, name, peerUrls, clientUrls }) => {
     const rest = JSON.stringify({ peerURLs: peerUrls, name, clientURLs: clientUrls });

@@ -1,5 +1,5 @@
-// One HTTP exchange with one endpoint, and what its failure means: "not sent" (safe to try
-// elsewhere), or "unknown" (bytes left, no answer came).
+// Sends one HTTP request to one endpoint and classifies a failure. After "not-sent" it is safe to
+// try another endpoint. "unknown" means that bytes were sent but no response arrived.
 import { Agent, request as httpRequest } from 'node:http';
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
@@ -11,13 +11,13 @@ import type { DialMap, Timer } from '@corral/kit';
 
 export type HttpRequest = {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE' | 'HEAD';
-  /** Path and query, encoded. */
+  /** The path and query string, already percent-encoded. */
   readonly path: string;
   readonly body?: string | undefined;
   readonly contentType?: string | undefined;
-  /** More of them. */
+  /** Additional request headers. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** Milliseconds until the answer must be complete; undefined = none (watches). */
+  /** Timeout for the complete response. Undefined means no timeout, as for watches. */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 };
@@ -30,8 +30,8 @@ export type HttpAnswer = {
 
 export type HttpFailure = {
   /**
-   * "unusable": no request can ever be sent to such an endpoint. "aborted": by the caller's signal,
-   * before anything was sent.
+   * "unusable" means that no request can ever be sent to this endpoint. "aborted" means that the
+   * caller's signal aborted the request before anything was sent.
    */
   readonly kind: 'not-sent' | 'unusable' | 'unknown' | 'aborted';
   readonly error: Error;
@@ -43,35 +43,38 @@ export type HttpResult =
 
 export type ConnectionOptions = {
   readonly dialMap?: DialMap | undefined;
-  /** Milliseconds until a connection must be up. */
+  /** Timeout for establishing a connection. */
   readonly dialTimeoutMs?: number | undefined;
-  /** For https: PEM of whom to trust instead of Node's own list. */
+  /** PEM certificates of the CAs to trust for HTTPS, in place of Node's built-in list. */
   readonly ca?: readonly string[] | undefined;
-  /** PEM of the certificate to show, and of its key. */
+  /** The client certificate in PEM format. `key` is its private key. */
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
-  /** OpenSSL's list; where certificates are old, see `leniency` of kit. */
+  /** An OpenSSL cipher list. For old certificates, see `leniency` in kit. */
   readonly ciphers?: string | undefined;
-  /** Instead of the three above, where they change: asked at every new connection. */
+  /** Replaces `ca`, `cert` and `key` when they can change at run time. Called for every new connection. */
   readonly secureContext?: (() => SecureContext) | undefined;
-  /** Takes any certificate of a server. */
+  /** Skips verification of the server's certificate. */
   readonly takesAnyCertificate?: boolean | undefined;
-  /** HTTP Basic credentials for every request; none without a name. */
+  /** HTTP Basic credentials for every request. Without a user name, none are sent. */
   readonly username?: string | undefined;
   readonly password?: string | undefined;
-  /** Told of every request before it goes out. */
+  /** Called before each request is sent. */
   readonly onRequest?: ((endpoint: string, request: HttpRequest) => void) | undefined;
-  /** Told of every new connection when it is up. */
+  /** Called when a new connection has been established. */
   readonly onConnect?: ((endpoint: string) => void) | undefined;
 };
 
 export type AnswerStream = Readable & Pick<IncomingMessage, 'statusCode' | 'headers'>;
 
-/** An answer whose head is there; the body streams. `done` must be called when it is over. */
+/**
+ * A response whose headers have arrived and whose body is still streaming. The caller must call
+ * `done` when it has finished reading.
+ */
 export type OpenAnswer = {
   readonly response: AnswerStream;
   readonly done: () => void;
-  /** Why we ended the exchange ourselves (time over, signal), if we did. */
+  /** Returns the reason (timeout or abort) if the client itself ended the request. */
   readonly endedBy: () => Error | undefined;
 };
 
@@ -81,18 +84,18 @@ export type OpenResult =
 
 type Opened = Extract<OpenResult, { ok: true }> | (Extract<OpenResult, { ok: false }> & Stale);
 
-/** The server had closed the connection before. */
+/** `stale` is true if the server had already closed the reused connection. */
 type Stale = { readonly stale: boolean };
 
-/** How requests travel. */
+/** The transport that carries requests to an endpoint. */
 export interface Exchange {
-  /** Never rejects. */
+  /** Sends a request and reads the complete response. Never rejects, because failures are part of the result. */
   exchange(endpoint: string, request: HttpRequest): Promise<HttpResult>;
-  /** Requests on their way fail. */
+  /** Closes the transport. Requests in flight fail. */
   close(): void;
 }
 
-/** Keeps connections alive per endpoint. */
+/** The HTTP transport, which pools keep-alive connections for each endpoint. */
 export class Connections implements Exchange {
   readonly #plain = new Agent({ keepAlive: true, maxFreeSockets: 256 });
   readonly #tls: TlsAgent;
@@ -104,7 +107,7 @@ export class Connections implements Exchange {
   readonly #authorization: string | undefined;
   readonly #onRequest: ConnectionOptions['onRequest'];
   readonly #onConnect: ConnectionOptions['onConnect'];
-  /** When each endpoint was last asked. */
+  /** The time of the last write request to each endpoint. */
   readonly #askedAt = new Map<string, number>();
 
   constructor(options: ConnectionOptions = {}) {
@@ -127,8 +130,8 @@ export class Connections implements Exchange {
   }
 
   /**
-   * Sends a request and collects the answer; never rejects. A read that fails on a connection which
-   * the server had closed meanwhile is sent again, once, on a new one.
+   * Sends a request and reads the complete response. Never rejects. A read that fails because the
+   * server had closed the pooled connection is retried once on a new connection.
    */
   async exchange(endpoint: string, request: HttpRequest): Promise<HttpResult> {
     this.#onRequest?.(endpoint, request);
@@ -152,7 +155,7 @@ export class Connections implements Exchange {
     }
   }
 
-  /** Sends a request whose answer is read while it comes; never rejects. */
+  /** Sends a request and returns the response as a stream. Never rejects. */
   async open(endpoint: string, request: HttpRequest): Promise<OpenResult> {
     this.#onRequest?.(endpoint, request);
     return this.#open(endpoint, request, 'kept');
@@ -193,7 +196,8 @@ export class Connections implements Exchange {
         signal?.removeEventListener('abort', onAbort);
       };
       signal?.addEventListener('abort', onAbort, { once: true });
-      // Bytes can leave only after the connection is up; a TLS handshake is part of that.
+      // No request bytes are sent until the connection is established, which includes the TLS
+      // handshake.
       const onUp = (): void => {
         sent = true;
         dial?.cancel();
@@ -268,20 +272,20 @@ function basicHeader({ username, password = '' }: ConnectionOptions): string | u
   return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
 }
 
-/** A member that stops closes connections that have rested for longer than this. */
+/** A member that is shutting down closes connections that have been idle for longer than this. */
 const restMs = 50;
 
 /**
- * A server may have closed a connection while this process was busy. Nobody could tell what became of a write on
- * it, so Node gets the time to read the end and to put the connection away.
+ * Lets Node notice and discard pooled connections that the server closed while this process was
+ * busy. A write sent on such a connection would have an unknown outcome.
  */
 async function noticeEnds(): Promise<void> {
   for (let turn = 0; turn < 3; turn += 1) await new Promise((resolve) => setImmediate(resolve));
 }
 
 /**
- * Node runs its timers before it looks at its sockets. What came while this process was busy is in time,
- * so there is one more look before it is `onTimeout`.
+ * Calls `onTimeout` after `delayMs` and one more poll for I/O. Node runs timers before it polls
+ * sockets, and data that arrived while this process was busy must not count as late.
  */
 function limit(delayMs: number | undefined, onOver: () => void): Timer | undefined {
   if (delayMs === undefined) return undefined;

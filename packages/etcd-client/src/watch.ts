@@ -1,6 +1,6 @@
-// Watches as an async iterator. A watch is a chain of long polls; between two of them the position
-// is kept by index, so that nothing is lost when a member dies. When the history is gone (401) the
-// watch says so by ending with an error: the caller has to read the state anew.
+// v2 watches as an async iterator. A watch is a sequence of long polls that tracks its position by
+// index, so no event is lost when a member dies. If the event history has been cleared (error 401),
+// the watch throws and the caller must read the current state again.
 import { backoff } from '@corral/kit';
 import { parseKeyResponse } from './answers.js';
 import type { KeyResponse } from './answers.js';
@@ -11,15 +11,15 @@ import { keyPath } from './keys.js';
 
 export type WatchOptions = {
   readonly recursive?: boolean;
-  /** The first index of interest; default: the next change after the first `next()`. */
+  /** The first index to report. By default, the watch reports changes made after the first call to `next()`. */
   readonly waitIndex?: number;
   readonly signal?: AbortSignal;
 };
 
 /**
- * Every change at `key` (and below it with `recursive`), in order, each once, from `waitIndex` on.
- * Goes on at another endpoint when one fails. Ends when `signal` aborts.
- * Throws EtcdApiError 401 when the wanted history has been cleared.
+ * Yields every change to `key` (and its descendants with `recursive`) exactly once and in order,
+ * starting at `waitIndex`. Fails over to another endpoint when one fails, and ends when `signal`
+ * aborts. Throws `EtcdApiError` 401 if the requested history has been cleared.
  */
 export async function* watchKey(
   sender: EtcdSender,
@@ -48,7 +48,8 @@ async function currentIndex(
   key: string,
   signal: AbortSignal | undefined,
 ): Promise<number> {
-  // With quorum: a member that lags would name an index of the past, and old changes would be new.
+  // Use a quorum read. A lagging member would report an old index, and past changes would be
+  // reported as new.
   const answer = await sender.send(
     { method: 'GET', path: keyPath(key, 'quorum=true'), signal },
     { idempotent: true },
@@ -61,12 +62,12 @@ async function currentIndex(
   );
 }
 
-/** An event, or the index up to which this long poll has certainly found none (0: nothing known). */
+/** An event, or the index up to which the long poll is known to have found no event (0 if unknown). */
 type Outcome =
   | { readonly event: KeyResponse }
   | { readonly event: undefined; readonly seenIndex: number };
 
-/** One long poll. */
+/** Performs one long poll. */
 async function nextEvent(
   sender: EtcdSender,
   key: string,
@@ -93,9 +94,11 @@ async function nextEvent(
 }
 
 /**
- * A member that ends a watch without an event has looked through its history first, up to the index
- * in the head (etcd sends a past event at once). So a watch on a quiet key does not fall out of the
- * history while others write. Only a body whose end is marked counts: others may be cut.
+ * Returns the index up to which an empty response proves that there was no event. etcd sends a past
+ * event immediately, so a member that ends a watch without one has searched its history up to
+ * `X-Etcd-Index`. Advancing to that index keeps a watch on a quiet key from falling out of the
+ * history while other keys are written. Only a body with a delimited end counts, because any other
+ * may have been truncated.
  */
 function emptyUpTo({ headers }: Answered): number {
   const marked = headers['transfer-encoding'] === 'chunked' || headers['content-length'] === '0';

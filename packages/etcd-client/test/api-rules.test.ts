@@ -1,4 +1,4 @@
-// An etcd without its v2 API is named as the reason, whoever asks.
+// Every command reports a missing v2 API as the cause of its failure.
 import { describe, expect, it } from 'vitest';
 import { withoutV2 } from '../src/api-rules.js';
 import { client } from './support/clients.js';

@@ -1,11 +1,11 @@
-// The auth API of the client, over a fake member: what is sent, what answers mean, and that
-// credentials go with every request.
+// Tests the auth API client against a fake member: the requests, the parsing of responses, and the
+// credentials sent with every request.
 import { describe, expect, it } from 'vitest';
 import { client } from './support/clients.js';
 import { fakeMember, sendJson, written } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
 
-/** Answers every request with `status` and `body`. */
+/** Starts a fake member that responds to every request with `status` and `body`. */
 function answering(status: number, body: unknown): Promise<FakeMember> {
   return fakeMember((response) => sendJson(response, status, body));
 }

@@ -1,5 +1,5 @@
-// The etcdctl program while ETCDCTL_API is unset: users, roles, `auth`, `get` and `watch` on servers with both APIs, and
-// on servers with one.
+// Tests the etcdctl executable with ETCDCTL_API unset: users, roles, `auth`, `get` and `watch`,
+// against servers with both APIs and servers with only one.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, request as forward } from 'node:http';
@@ -14,10 +14,13 @@ import { installed, ourEtcd, ourNewerEtcd, realEtcd, startServer } from './suppo
 type Ran = { code: number | null; stdout: string; stderr: string };
 type Variables = Readonly<Record<string, string>>;
 
-/** A line may begin with variables, and `<` begins its standard input. */
+/**
+ * Runs etcdctl command lines. A line may start with environment variables, and `<` introduces its
+ * standard input.
+ */
 class Shell {
   readonly url: string;
-  /** Flags of v2 would keep a command from falling back to v3. */
+  /** Set to false for a server without v2, because v2 flags would prevent a command from falling back to v3. */
   hasV2 = true;
   readonly #context: TestContext;
 
@@ -39,7 +42,7 @@ class Shell {
     const program = join(import.meta.dirname, '../bin/etcdctl.js');
     const given = words.slice(first);
     const isV2 = this.hasV2 && apiOf(given, (env as Variables)['ETCDCTL_API']) === '2';
-    // Hashing a password on a busy machine takes longer than the 2 s that v2 waits.
+    // On a busy machine, hashing a password can exceed the v2 default timeout of 2 s.
     const limits = isV2 ? ['--timeout=60s', '--total-timeout=60s'] : [];
     const child = spawn(process.execPath, [program, ...limits, ...given], { env });
     this.#context.onTestFinished(() => void child.kill('SIGKILL'));
@@ -55,7 +58,7 @@ class Shell {
     return this.start(line).exited;
   }
 
-  /** Each line has to succeed without a warning. Resolves with the output of the last. */
+  /** Runs the lines and expects each to succeed without a warning. Resolves to the output of the last one. */
   async ok(...lines: readonly string[]): Promise<string> {
     let output = '';
     for (const line of lines) {

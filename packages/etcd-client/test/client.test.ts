@@ -1,4 +1,5 @@
-// Which endpoint gets a request, and what a write's failure means: refused, never sent, or unknown.
+// Tests endpoint selection, and whether a failed write is classified as rejected, never sent, or of
+// unknown outcome.
 import { systemClock } from '@corral/kit';
 import { refusingUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
@@ -142,7 +143,7 @@ describe('a write', () => {
   });
 
   it('is not offered again when the time that is left would only make its fate unknown', async () => {
-    // Without a leader a member looks for one for a while before it refuses.
+    // A member without a leader waits a while for one before it rejects the write.
     const member = await fakeMember((response, seen) => {
       systemClock.setTimer(500, () => leaderless(response, seen));
     });

@@ -1,4 +1,4 @@
-// The order of preference, and that no endpoint is ever lost from it.
+// Tests the endpoints' order of preference, and that no endpoint is ever lost.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Endpoints } from '../src/endpoints.js';

@@ -1,4 +1,4 @@
-// The keys of a permission, translated between the APIs.
+// Tests the conversion of permission keys between v3 ranges and v2 patterns.
 import { expect, it } from 'vitest';
 import { patternOf, rangeOfPattern, rangeText } from '../src/both-apis/key-patterns.js';
 

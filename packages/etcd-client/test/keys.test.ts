@@ -1,4 +1,4 @@
-// What a call on keys sends, and what it makes of the answer.
+// Tests the requests that the keys API client sends, and how it parses the responses.
 import { describe, expect, it } from 'vitest';
 import type { EtcdClient } from '../src/etcd-client.js';
 import { keyPath } from '../src/keys.js';

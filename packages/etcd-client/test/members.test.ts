@@ -1,4 +1,4 @@
-// The members API, and the peer port's side door with its large numbers.
+// Tests the members API client, and the peer port's member list with its 64-bit IDs.
 import { refusingUrl } from '@corral/kit/testing';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

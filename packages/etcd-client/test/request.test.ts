@@ -1,4 +1,4 @@
-// One exchange: what counts as sent, and that nothing is left behind afterwards.
+// Tests a single HTTP exchange: when a request counts as sent, and that nothing leaks afterwards.
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
@@ -14,7 +14,7 @@ function connections(options: ConnectionOptions = {}): Connections {
   return one;
 }
 
-/** Closes each connection some time after its first answer, and counts them. */
+/** A server that closes each connection 100 ms after a request, and responds with its connection count. */
 const closingServer = `
   const { parentPort, workerData } = require('node:worker_threads');
   let connections = 0;
@@ -31,7 +31,10 @@ const closingServer = `
   server.listen(0, '127.0.0.1', () => parentPort.postMessage(server.address().port));
 `;
 
-/** How many listeners a signal has that the platform does not show: counted at its two doors. */
+/**
+ * Node does not expose a signal's listener count, so this wraps `addEventListener` and
+ * `removeEventListener` to track it.
+ */
 function counted(signal: AbortSignal): () => number {
   let count = 0;
   const add = signal.addEventListener.bind(signal);
@@ -67,7 +70,7 @@ describe('an exchange', () => {
 
   it('writes on no connection that its server has closed while this process was busy', async () => {
     const closed = new Int32Array(new SharedArrayBuffer(4));
-    // In a thread of its own, since this one stands still meanwhile.
+    // The server needs its own thread, because this thread blocks in `Atomics.wait`.
     const server = new Worker(closingServer, { eval: true, workerData: closed });
     onTestFinished(async () => {
       await server.terminate();
@@ -112,7 +115,7 @@ describe('an exchange', () => {
     const result = await connections().exchange(member.url, {
       method: 'GET',
       path: '/',
-      // What is left of a longer limit is seldom a whole number.
+      // The remainder of a longer timeout is rarely an integer.
       timeoutMs: 200.25,
     });
 
@@ -153,7 +156,7 @@ describe('an exchange', () => {
 });
 
 describe.runIf(opensslFound)('an exchange over TLS', () => {
-  /** A server with a certificate for 127.0.0.1 that only `ca` makes trustworthy. */
+  /** Starts a server with a certificate for 127.0.0.1 that is signed by `ca`. */
   async function tlsServer(): Promise<{ url: string; ca: string; requests: () => number }> {
     let requests = 0;
     const { url, ca } = await fakeCertified({ san: 'IP:127.0.0.1' }, (request, response) => {

@@ -1,4 +1,4 @@
-// Watches over members that come and go: every event, once, in order.
+// Tests that a v2 watch delivers every event exactly once and in order while members fail.
 import type { ServerResponse } from 'node:http';
 import { seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
@@ -12,7 +12,10 @@ const eventAt = (index: number): unknown => ({
   node: { key: '/a', value: `v${index}`, createdIndex: index, modifiedIndex: index },
 });
 
-/** Members over one history of changes at /a: long polls, and whatever `intercept` does instead. */
+/**
+ * Fake members that share one history of changes to /a and serve long polls. `intercept` can handle
+ * a request in their place.
+ */
 class FakeStore {
   index = 100;
   oldest = 1;
@@ -29,7 +32,7 @@ class FakeStore {
     });
   }
 
-  /** A change at /a, told to those who wait. */
+  /** Changes /a and responds to the waiting long polls. */
   change(): void {
     this.index += 1;
     this.#events.add(this.index);
@@ -38,12 +41,12 @@ class FakeStore {
     }
   }
 
-  /** Ends all long polls as a member does that shuts down. */
+  /** Ends all long polls without an event, as a member does when it shuts down. */
   endPolls(): void {
     for (const { response } of [...this.#waiting]) response.end();
   }
 
-  /** Others write: the history of long ago is forgotten. */
+  /** Simulates writes to other keys. Only the last 1,000 indexes stay in the history. */
   othersWrite(count: number): void {
     this.index += count;
     this.oldest = Math.max(1, this.index - 1_000);

@@ -1,6 +1,6 @@
-// The messages of etcd's v3 API: protobuf, JSON, error codes and texts.
+// The messages of etcd's v3 API: their protobuf and JSON encodings, error codes and error messages.
 
-// one message: `encode`, `decode`, its table of fields
+// Message types and their field tables
 export { MessageType } from './wire/message-type.js';
 export type { Empty, MessageOf, Sparse } from './wire/message-type.js';
 export type { LongMessage } from './wire/parts.js';
@@ -8,7 +8,7 @@ export { WireError, partsOf } from './wire/reader.js';
 export { bool, id, inner, int, list, protoNameOf, text, uid, uint } from './wire/field.js';
 export type { Field, MessageTable } from './wire/field.js';
 
-// keys
+// Keys
 export { responseHeader } from './messages/header.js';
 export type { ResponseHeader } from './messages/header.js';
 export {
@@ -37,11 +37,11 @@ export type {
   TxnResponse,
 } from './messages/key-value.js';
 
-// watches
+// Watches
 export { watchCreateRequest, watchRequest, watchResponse } from './messages/watch.js';
 export type { WatchCreateRequest, WatchRequest, WatchResponse } from './messages/watch.js';
 
-// leases
+// Leases
 export {
   leaseGrantRequest,
   leaseGrantResponse,
@@ -65,10 +65,10 @@ export type {
   LeaseTimeToLiveResponse,
 } from './messages/lease.js';
 
-// locks and elections; their messages are in `rpcs`
+// Locks and elections. Their message types are reached through `rpcs`.
 export type { LeaderKey, LeaderResponse } from './messages/locks.js';
 
-// members
+// Members
 export {
   member,
   memberAddRequest,
@@ -90,7 +90,7 @@ export type {
   MemberUpdateRequest,
 } from './messages/cluster.js';
 
-// maintenance, users and roles; their messages are in `rpcs`
+// Maintenance, users and roles. Their message types are reached through `rpcs`.
 export { permission } from './messages/auth.js';
 export type {
   AuthStatusResponse,
@@ -110,7 +110,7 @@ export type {
   StatusResponse,
 } from './messages/maintenance.js';
 
-// what only members read
+// Internal messages, which only members use
 export {
   decodeAuthData,
   encodeAuthData,
@@ -118,15 +118,15 @@ export {
   requestHeader,
 } from './messages/internal.js';
 
-// calls
+// Calls
 export { rpcOfGatewayPath, rpcs } from './messages/rpcs.js';
 export type { Rpc, RpcName, Streams } from './messages/rpcs.js';
 
-// errors
+// Errors
 export { failures } from './messages/errors.js';
 export type { Failure, FailureName } from './messages/errors.js';
 
-// JSON, as the gateway takes and gives it
+// The JSON encoding of the gateway
 export { writeJsonInParts, writeJsonResultInParts } from './json/parts.js';
 export { JsonError } from './json/parse.js';
 export { readJson, readJsonMessages, readJsonResult } from './json/read.js';
@@ -140,7 +140,7 @@ export {
   writeJsonStreamFailure,
 } from './json/write.js';
 
-// etcd's database, as snapshots have it
+// etcd's database file, as used in snapshots
 export { DatabaseError } from './database/layout.js';
 export { DatabaseFile } from './database/write.js';
 export type { DatabaseContent } from './database/write.js';

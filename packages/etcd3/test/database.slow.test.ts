@@ -129,7 +129,7 @@ describe('a damaged database', () => {
     writeFileSync(path, change(readFileSync(path)));
     return () => read(path);
   };
-  /** Without the SHA-256, as in a data directory. */
+  /** Removes the SHA-256 checksum, which a data directory's database does not have. */
   const bare = (bytes: Buffer): Buffer => bytes.subarray(0, -32);
 
   it.each<[string, (bytes: Buffer) => Buffer]>([

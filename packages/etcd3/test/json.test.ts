@@ -130,7 +130,8 @@ describe('reading', () => {
     expect(readJson(putRequest, '{"key":"YQ=="} {"key":"Yg=="} x').key).toBe('a');
   });
 
-  // As etcd 3.5.30 answered, whose gateway is that of 3.6; the blank behind "proto:" is one that does not break.
+  // Recorded from etcd 3.5.30, which has the same gateway as 3.6. The space after "proto:" is
+  // non-breaking.
   it.each([
     [putRequest, '{"key":"Zm9v="}', '(line 1:8): invalid value for bytes field key: "Zm9v="'],
     [putRequest, '{"key":5}', '(line 1:8): invalid value for bytes field key: 5'],
@@ -214,7 +215,7 @@ describe('reading', () => {
   });
 
   it.each([
-    // Text that is no JSON comes before a field that does not fit.
+    // A syntax error takes precedence over an invalid field value.
     ['{"key":5,}', "invalid character '}' looking for beginning of object key string"],
     ['{"key":"YQ==",}', "invalid character '}' looking for beginning of object key string"],
     ['{key:1}', "invalid character 'k' looking for beginning of object key string"],

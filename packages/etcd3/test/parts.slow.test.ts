@@ -1,4 +1,4 @@
-// Messages that are encoded part by part, to bytes and to JSON.
+// Encoding large messages in parts, as protobuf and as JSON.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { keyValue, rangeResponse, txnResponse, writeJson, writeJsonInParts } from '../src/index.js';
@@ -8,7 +8,7 @@ import { inParts } from '../src/wire/parts.js';
 import { messageOf } from './support/arbitrary.js';
 import { messageTypes } from './support/message-types.js';
 
-/** Measures a message to its end. */
+/** Runs the measuring generator to completion. */
 function measured(measuring: Generator<undefined, LongMessage, undefined>): LongMessage {
   for (;;) {
     const step = measuring.next();

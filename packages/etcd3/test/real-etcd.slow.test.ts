@@ -1,4 +1,5 @@
-// The real etcd as judge: it reads what we write, and we read and write what it answers.
+// Checks the codecs against a real etcd, which must read Corral's requests and send responses that
+// round-trip.
 import fc from 'fast-check';
 import { tellNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -22,7 +23,7 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
     return rpc.response.decode(messages[0] ?? expect.fail(message));
   }
 
-  /** Sends a request over gRPC and through the gateway, and expects the same answer, field by field. */
+  /** Sends a request over gRPC and through the gateway, and expects equivalent responses. */
   async function same<Request extends object, Response extends object>(
     rpc: Rpc<Request, Response>,
     request: Sparse<Request>,
@@ -151,12 +152,12 @@ const counters = new Set([
   'dbSizeInUse',
 ]);
 
-/** Without what differs between versions: blanks, and escapes that nobody needs. */
+/** Removes differences between etcd versions in whitespace and optional escapes. */
 function plain(json: string): string {
   return JSON.stringify(JSON.parse(json));
 }
 
-/** A message without what the second of two equal calls finds changed. */
+/** Omits the fields that change between two identical calls. */
 function masked<T extends object>(type: MessageType<T>, message: T): unknown {
   const json = writeJson(type, message as Sparse<T>);
   return JSON.parse(json, (name, value: unknown) => (counters.has(name) ? undefined : value));

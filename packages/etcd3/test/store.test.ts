@@ -1,4 +1,4 @@
-// The answers of the store can be sent as they are.
+// The store's responses and errors can be sent without conversion.
 import type { MvccError, RangeResponse, TxnResponse } from '@corral/mvcc';
 import { expect, it } from 'vitest';
 import type { Failure } from '../src/index.js';

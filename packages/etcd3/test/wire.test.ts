@@ -106,7 +106,7 @@ describe('decode', () => {
   });
 
   it('joins the parts of a message', () => {
-    // So a server may send the same events behind heads of its own for each watcher.
+    // This lets a server encode events once and combine them with each watcher's own fields.
     const head = watchResponse.encode({ header: { revision: 7 }, watchId: 3 });
     const events = watchResponse.encode({ events: [{ kv: { key: 'a' } }] });
     const joined = watchResponse.decode(Buffer.concat([head, events]));
@@ -132,7 +132,7 @@ describe('decode', () => {
   });
 
   it('reads no byte beyond the message within', () => {
-    // The inner message ends within its number, though more bytes follow.
+    // The nested message ends in the middle of a varint, although more bytes follow.
     expect(() => requestOp.decode(hex('0a02 18ff 01'))).toThrow('unexpected EOF');
   });
 

@@ -1,23 +1,23 @@
-// The header blocks that answer a call.
+// Builds the HEADERS frames of responses.
 import { frameBytesMax, frameFlag, frameOf, frameType } from './frames.js';
 import { encodeFields } from './hpack/encoder.js';
 
 const plainType = 'application/grpc';
 
-/** The frame in front of the first message. */
+/** Returns the HEADERS frame that precedes the first message. */
 export function headFrame(contentType: string): Buffer {
   return contentType === plainType ? plainHead : answerHead(contentType);
 }
 
-/** The frame that ends a call without an error. */
+/** The trailers that end a successful call. */
 export const okFrame = endFrame([['grpc-status', '0']]);
 
-/** The frame that ends a call with an error, behind its head. */
+/** Returns the trailers that end a call with an error after its headers have been sent. */
 export function failureFrame(code: number, message: string): Buffer {
   return endFrame(failure(code, message));
 }
 
-/** Head and end in one, for a call that fails before its first message. */
+/** Returns a Trailers-Only response, for a call that fails before its first message. */
 export function refusalFrame(
   contentType: string,
   code: number,
@@ -31,7 +31,7 @@ export function refusalFrame(
   ]);
 }
 
-/** The head of an answer that is not gRPC: one frame, or several where it is long. */
+/** Encodes the headers of a non-gRPC response as a HEADERS frame, plus CONTINUATION frames if they are long. */
 export function headerFrames(fields: Iterable<Field>): readonly Buffer[] {
   const block = encodeFields(fields);
   const frames: Buffer[] = [];
@@ -67,7 +67,10 @@ function failure(code: number, message: string): readonly Field[] {
   ];
 }
 
-/** Bytes that are no printable ASCII, and the percent sign, as `%XX`. A frame has room for no more. */
+/**
+ * Percent-encodes `%` and all bytes outside printable ASCII. The message is truncated to 4,000
+ * bytes so that it fits in one frame.
+ */
 function encodeMessage(message: string): string {
   if (/^[ -$&-~]{0,4000}$/.test(message)) return message;
   const bytes = Buffer.from(message).subarray(0, 4_000).toString('latin1');

@@ -1,4 +1,4 @@
-// One connection of HTTP/2 (RFC 9113): which frame may come when, and whom it is for.
+// One HTTP/2 connection (RFC 9113). Checks that each frame is allowed at this point, and dispatches it.
 import type { Socket } from 'node:net';
 import { FloodGuard } from './flood-guard.js';
 import { FrameReader } from './frame-reader.js';
@@ -24,17 +24,17 @@ import { PingRule } from './ping-rule.js';
 import { Sender } from './sender.js';
 import { Streams, connectionWindow, streamWindow } from './streams.js';
 
-/** Answers to control frames that a client may leave unread. */
+/** How much output a client may leave unread, which bounds the replies to its control frames. */
 const unreadBytesMax = 4 * 1024 * 1024;
 const keepalivePing = Buffer.from('are you?');
 const drainPing = Buffer.from('the last');
-/** The greatest number of the setting. */
+/** The largest value of SETTINGS_MAX_CONCURRENT_STREAMS, which means no limit. */
 const unlimited = 2 ** 32 - 1;
 const settingsAck = frameOf(frameType.settings, frameFlag.ack, 0, Buffer.alloc(0));
 
 export class Connection {
   readonly #options: GrpcOptions;
-  /** Hears once that all is said. */
+  /** Called once, when the connection has nothing more to send. */
   readonly #onFinished: () => void;
   readonly #reader: FrameReader;
   readonly #sender: Sender;
@@ -42,7 +42,7 @@ export class Connection {
   readonly #guard: FloodGuard;
   readonly #streams: Streams;
   readonly #pingRule: PingRule | undefined;
-  /** How many frames streams had been sent when the last ping came. */
+  /** The number of stream frames that had been sent when the last PING arrived. */
   #framesAtPing = 0;
   #isDraining = false;
   #isClosed = false;
@@ -64,7 +64,7 @@ export class Connection {
     );
   }
 
-  /** Reads what the socket has read. All that is answered at once leaves in one write. */
+  /** Processes bytes from the socket. All immediate responses are sent in one write. */
   receive(chunk: Buffer): void {
     if (this.#isClosed) return;
     this.#sender.hold();
@@ -83,7 +83,7 @@ export class Connection {
     this.#sender.flush();
   }
 
-  /** Takes no new calls, and finishes when those under way have ended. */
+  /** Stops accepting calls, and finishes when those in progress have ended. */
   drain(): void {
     if (this.#isDraining || this.#isClosed) return;
     this.#isDraining = true;
@@ -91,17 +91,18 @@ export class Connection {
       this.#finish();
       return;
     }
-    // Calls that are on their way are taken still: the answer to the ping comes behind them.
+    // Calls that are already in transit are still accepted, because they arrive before the PING's
+    // acknowledgment.
     this.#sender.control(goAwayFrame(windowMax, http2Error.none, ''));
     this.#sender.control(frameOf(frameType.ping, 0, 0, drainPing));
   }
 
-  /** Asks the client whether it is there. */
+  /** Sends a keepalive PING. */
   ping(): void {
     if (this.#reader.isOpen) this.#sender.control(frameOf(frameType.ping, 0, 0, keepalivePing));
   }
 
-  /** The socket is gone: cancels all calls. */
+  /** Cancels all calls, because the socket has closed. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -112,7 +113,7 @@ export class Connection {
     const { countMax } = this.#streams;
     this.#sender.control(
       settingsFrame([
-        // Without a limit, clients of HTTP/2 are told nothing.
+        // The setting is omitted when there is no limit.
         ...(countMax < unlimited ? [[setting.maxConcurrentStreams, countMax] as const] : []),
         [setting.initialWindowSize, streamWindow],
         [setting.maxHeaderListSize, headerListBytesMax],
@@ -152,7 +153,8 @@ export class Connection {
       case frameType.continuation:
         throw protocolError(`an unexpected frame of type ${type}`);
       default:
-      // A client that sends GOAWAY closes when its calls have ended. PRIORITY and unknown types mean nothing.
+      // GOAWAY needs no handling, because the client closes the connection when its calls have
+      // ended. PRIORITY and unknown frame types are ignored.
     }
   }
 
@@ -214,7 +216,7 @@ export class Connection {
         throw protocolError(`frames of ${value} bytes`);
       }
     }
-    // Changes one after the other in one frame come down to the last one.
+    // If one frame sets the window several times, only the last value matters.
     if (window !== undefined && window > windowMax) {
       throw new ConnectionError(http2Error.flowControl, 'too large a window');
     }
@@ -229,7 +231,8 @@ export class Connection {
       if (this.#isDraining && payload.equals(drainPing)) this.#refuseLaterCalls();
       return;
     }
-    // Clients of Go measure the connection with a ping behind data, as often as data comes.
+    // Go clients send a PING whenever they receive data, to measure the connection, so those pings
+    // do not count as a flood.
     const hasAnswered = this.#framesAtPing !== this.#sender.streamFrames;
     if (!hasAnswered) this.#guard.count('PING');
     this.#framesAtPing = this.#sender.streamFrames;

@@ -1,5 +1,5 @@
-// Ends calls whose deadline has passed. One timer serves a connection: most calls are answered long before,
-// and a timer for each would cost more than its answer.
+// Expires calls whose deadline has passed. One timer serves the whole connection, because most
+// calls finish long before their deadline, and a timer per call would cost more than the response.
 import type { Clock, Timer } from '@corral/kit';
 
 type Limited = { readonly deadline: number | undefined; expire(): void };

@@ -1,8 +1,8 @@
-// Ends connections that send nothing but work: pings, settings, resets and empty frames without end.
+// Closes connections that flood the server with pings, settings, resets or empty frames.
 import type { Clock } from '@corral/kit';
 import { ConnectionError, http2Error } from './frames.js';
 
-/** Far above what any client needs: one that cancels every call it makes stays below. */
+/** Far above what any client needs, even one that cancels every call it makes. */
 const framesMax = 2_000;
 const periodMs = 1_000;
 
@@ -15,7 +15,7 @@ export class FloodGuard {
     this.#clock = clock;
   }
 
-  /** Counts a frame that asks for an answer or wastes one; `weight` says how much work it makes. */
+  /** Counts a frame that demands a reply or wastes work. `weight` is its relative cost. */
   count(what: string, weight = 1): void {
     this.#frames += weight;
     if (this.#frames < framesMax) return;

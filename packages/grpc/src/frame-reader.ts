@@ -1,7 +1,7 @@
-// Cuts what a socket reads into frames, wherever the network has cut it.
+// Splits socket data into HTTP/2 frames, regardless of packet boundaries.
 import { ConnectionError, frameBytesMax, frameHeadBytes, http2Error } from './frames.js';
 
-/** Gets one frame, whose payload lies in `bytes` from `start` to `end`. */
+/** Receives one frame, whose payload is `bytes` from `start` to `end`. */
 export type FrameHandler = (
   type: number,
   flags: number,
@@ -11,11 +11,11 @@ export type FrameHandler = (
   end: number,
 ) => void;
 
-/** Every client says this first. */
+/** The connection preface that every client sends first. */
 export const clientPreface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 
 export class FrameReader {
-  /** The client's preface is there. */
+  /** Whether the client's preface has arrived. */
   isOpen = false;
   readonly #onOpen: () => void;
   readonly #handle: FrameHandler;
@@ -26,7 +26,7 @@ export class FrameReader {
     this.#handle = handle;
   }
 
-  /** Hands out each frame that is whole now, and keeps the rest for the next call. */
+  /** Passes each complete frame to the handler, and buffers the rest for the next call. */
   read(chunk: Buffer): void {
     const bytes = this.#rest === undefined ? chunk : Buffer.concat([this.#rest, chunk]);
     this.#rest = undefined;
@@ -47,7 +47,7 @@ export class FrameReader {
   }
 }
 
-/** Where the first frame begins that is not whole. */
+/** Handles all complete frames, and returns the offset of the first incomplete one. */
 function readFrames(bytes: Buffer, from: number, handle: FrameHandler): number {
   let at = from;
   while (at + frameHeadBytes <= bytes.length) {

@@ -1,4 +1,4 @@
-// The frames of HTTP/2 (RFC 9113, section 6) that a server sends, and the numbers of all.
+// HTTP/2 constants, and builders for the frames that a server sends (RFC 9113, section 6).
 
 export const frameType = {
   data: 0,
@@ -43,13 +43,13 @@ export const setting = {
 } as const;
 
 export const frameHeadBytes = 9;
-/** Every peer takes frames of this size, and no larger ones are needed: short ones let streams take turns. */
+/** Every peer accepts frames of this size. Larger ones are not needed, and short frames let streams interleave. */
 export const frameBytesMax = 16_384;
 export const windowMax = 2 ** 31 - 1;
-/** The window of a connection, and of a stream where SETTINGS say nothing else. */
+/** The initial window of a connection, and of a stream unless SETTINGS changes it. */
 export const windowAtStart = 65_535;
 
-/** The peer broke a rule that holds for the whole connection, which ends with this code. */
+/** The peer violated a connection-level rule. The connection closes with this error code. */
 export class ConnectionError extends Error {
   readonly code: number;
 
@@ -64,7 +64,7 @@ export function protocolError(message: string): ConnectionError {
   return new ConnectionError(http2Error.protocol, message);
 }
 
-/** Where the payload of DATA and HEADERS lies that has a padding, if `flags` say so. */
+/** Returns the range of a DATA or HEADERS payload without its padding, if `flags` indicate any. */
 export function withoutPadding(
   flags: number,
   bytes: Buffer,
@@ -77,7 +77,10 @@ export function withoutPadding(
   return { begin: begin + 1, end: end - length };
 }
 
-/** A whole frame. Those of streams may have id 0 here: `Sender.frame` puts the right one in. */
+/**
+ * Builds a complete frame. A stream's frame may be built with ID 0, because
+ * `Sender.sendStreamFrame` fills in the real ID.
+ */
 export function frameOf(type: number, flags: number, id: number, payload: Uint8Array): Buffer {
   const frame = Buffer.allocUnsafe(frameHeadBytes + payload.length);
   writeFrameHead(frame, 0, payload.length, type, flags, id);
@@ -85,7 +88,7 @@ export function frameOf(type: number, flags: number, id: number, payload: Uint8A
   return frame;
 }
 
-/** Writes the nine bytes that every frame begins with. */
+/** Writes the 9-byte frame header. */
 export function writeFrameHead(
   bytes: Buffer,
   at: number,
@@ -102,7 +105,7 @@ export function writeFrameHead(
   writeStreamId(bytes, at, id);
 }
 
-/** Puts the id of a stream into the frame that begins at `offset`. */
+/** Writes the stream ID into the frame that starts at `offset`. */
 export function writeStreamId(bytes: Buffer, at: number, id: number): void {
   bytes[at + 5] = id >>> 24;
   bytes[at + 6] = id >>> 16;
@@ -127,7 +130,7 @@ export function goAwayFrame(lastId: number, code: number, text: string): Buffer 
   return frameOf(frameType.goAway, 0, 0, payload);
 }
 
-/** RST_STREAM and WINDOW_UPDATE: one number of 32 bits. */
+/** Builds an RST_STREAM or WINDOW_UPDATE frame, whose payload is one 32-bit number. */
 export function numberFrame(type: number, id: number, value: number): Buffer {
   const payload = Buffer.allocUnsafe(4);
   payload.writeUInt32BE(value, 0);

@@ -1,4 +1,4 @@
-// One call of gRPC, from the head of its request to its status.
+// One gRPC call, from its request headers to its status.
 import type { Socket } from 'node:net';
 import { failureFrame, headFrame, okFrame, refusalFrame } from './answers.js';
 import { MessageReader } from './message-reader.js';
@@ -16,17 +16,17 @@ export class GrpcCall extends Stream implements StreamCall {
   onMessage: ((message: Buffer) => void) | undefined = undefined;
   onHalfClose: (() => void) | undefined = undefined;
   onDrain: (() => void) | undefined = undefined;
-  /** Its status is sent or waits behind its data, or nobody wants it. */
+  /** Whether the status has been sent or queued after the data, or the call was canceled. */
   isOver = false;
   readonly #host: StreamHost;
   readonly #head: RequestHead;
-  /** The message of a unary call. */
+  /** The request message of a unary call. */
   #request: Buffer | undefined = undefined;
   #reader: MessageReader | undefined = undefined;
   #hasSentHead = false;
-  /** Gone when it has heard of the end. */
+  /** Cleared once it has been notified of the end. */
   #observer: CallObserver | undefined;
-  /** It sends messages that are made on their way. */
+  /** Whether the call sends a `LongMessage`, which is generated while it is being sent. */
   #isLong = false;
 
   constructor(
@@ -66,7 +66,7 @@ export class GrpcCall extends Stream implements StreamCall {
 
   received(bytes: Buffer, begin: number, end: number): void {
     if (this.isOver) return;
-    // Nearly all messages come in a frame of their own.
+    // Fast path: nearly every message arrives in a frame of its own.
     if (this.#reader === undefined && isWholeMessage(bytes, begin, end, this.#bytesMax)) {
       this.#take(bytes.subarray(begin + 5, end));
       return;
@@ -98,7 +98,7 @@ export class GrpcCall extends Stream implements StreamCall {
     this.#tellCancelled();
   }
 
-  /** The deadline has passed. */
+  /** Ends the call because its deadline has passed. */
   expire(): void {
     this.#cut();
     this.fail(grpcStatus.deadlineExceeded, 'context deadline exceeded');
@@ -110,7 +110,10 @@ export class GrpcCall extends Stream implements StreamCall {
     if (!this.isOver) this.#attempt(() => this.onDrain?.());
   }
 
-  /** The client has the head, and a part of the message: it gets the status behind that. */
+  /**
+   * Generating a message failed. The client already has the headers and part of the message, and
+   * gets the status after them.
+   */
   broken(error: unknown): void {
     this.#cut();
     this.#giveUp(error);
@@ -189,7 +192,7 @@ export class GrpcCall extends Stream implements StreamCall {
     this.#hold();
   }
 
-  /** False: the call has ended, as no client takes so long a message. */
+  /** Ends the call and returns false if the message is longer than any client accepts. */
   #isSendable(message: Uint8Array | LongMessage): boolean {
     if (!(message instanceof Uint8Array)) this.#isLong = true;
     const refusal = refusalOfLength(message.length);
@@ -197,15 +200,15 @@ export class GrpcCall extends Stream implements StreamCall {
     return refusal === undefined;
   }
 
-  /** Tells what the call occupies now. */
+  /** Reports to the connection how much memory the call currently holds. */
   #hold(): void {
     if (this.isOver && this.waitingBytes === 0) return;
     this.#host.hold(this, (this.#reader?.heldBytes ?? 0) + this.madeBytes);
   }
 
-  /** Drops the data that waits, and the status behind it. */
+  /** Drops the queued data and the status that follows it. */
   #cut(): void {
-    // A method that has said all need not hear of it, unless it still makes a message.
+    // A method that has finished needs no cancel notification, unless it is still generating a message.
     if (this.isOver && !this.#isLong) this.onCancel = undefined;
     this.isOver = false;
     this.dropWaiting();
@@ -228,7 +231,7 @@ export class GrpcCall extends Stream implements StreamCall {
     this.#observer = undefined;
   }
 
-  /** Runs what may throw. */
+  /** Runs `action`, and aborts the call if it throws. */
   #attempt(run: () => void): void {
     try {
       run();
@@ -237,7 +240,7 @@ export class GrpcCall extends Stream implements StreamCall {
     }
   }
 
-  /** The method hears that its call has ended, as it has not ended it itself. */
+  /** Fails the call and notifies the method, which did not end the call itself. */
   #giveUp(error: unknown): void {
     this.#failWith(error);
     this.#tellCancelled();

@@ -1,11 +1,12 @@
-// Messages that a client has compressed. Answers go out as they are: a client takes both.
+// Decompresses request messages. Responses are sent uncompressed, which every client accepts.
 import { gunzipSync } from 'node:zlib';
 import { errorMessage, systemErrorCode } from '@corral/kit';
 import { GrpcError, grpcStatus } from './status.js';
 
-/** Throws a `GrpcError` for one that is no gzip, or has more than `bytesMax` bytes when it is whole. */
+/** Throws a `GrpcError` if the message is not valid gzip, or decompresses to more than `bytesMax` bytes. */
 export function gunzip(message: Buffer, bytesMax: number): Buffer {
-  // The last four bytes tell the length, so a message that is too large costs nothing.
+  // The last four bytes hold the uncompressed length, so an oversized message is rejected without
+  // decompressing it.
   const length = message.length < 4 ? 0 : message.readUInt32LE(message.length - 4);
   if (length > bytesMax) throw tooLarge(length, bytesMax);
   try {

@@ -1,17 +1,18 @@
-// Puts header blocks together from HEADERS and CONTINUATION frames, and reads them. Clients send the same
-// block again and again: as long as the table stays as it is, the bytes alone tell the request.
+// Assembles header blocks from HEADERS and CONTINUATION frames, and decodes them. Clients send the
+// same block repeatedly, so decoded blocks are cached by their bytes for as long as the HPACK table
+// is unchanged.
 import { ConnectionError, http2Error } from './frames.js';
 import { HpackDecoder, HpackError } from './hpack/decoder.js';
 import type { Services } from './methods.js';
 import { RequestHead } from './request-head.js';
 
-/** Where it is 4,096, no client has to be told. */
+/** The protocol's default table size, which does not have to be announced to clients. */
 const tableBytesMax = 4_096;
-/** A token can be long. Clients are told of this limit. */
+/** Large enough for long auth tokens. This limit is announced to clients. */
 export const headerListBytesMax = 1024 * 1024;
-/** Enough for a full list in frames of normal size. */
+/** Enough for a header list of the maximum size in frames of normal size. */
 const continuationsMax = 128;
-/** Blocks that are remembered, and how long they may be. */
+/** Limits on the number and size of cached blocks. */
 const knownMax = 100;
 const knownBytesMax = 1_024;
 
@@ -26,7 +27,7 @@ export class HeaderBlocks {
   readonly #services: Services;
   readonly #decoder = new HpackDecoder({ tableBytesMax, listBytesMax: headerListBytesMax });
   readonly #known = new Map<string, RequestHead>();
-  /** The table is as it was when all of `#cache` was read. */
+  /** The decoder's change count for which `#cache` is valid. */
   #knownAt = 0;
   #started: Started | undefined;
 
@@ -34,7 +35,7 @@ export class HeaderBlocks {
     this.#services = services;
   }
 
-  /** The stream whose header block is not whole. Nothing else may come before the rest of it. */
+  /** The stream whose header block is incomplete. No other frame may arrive before the rest of that block. */
   get startedId(): number | undefined {
     return this.#started?.id;
   }
@@ -43,7 +44,7 @@ export class HeaderBlocks {
     this.#started = { id, endsStream, parts: [Buffer.from(part)], bytes: part.length };
   }
 
-  /** Adds the next part, and gives the whole block with the last one. */
+  /** Adds a fragment. Returns the complete block after the last one. */
   continue(part: Buffer, isLast: boolean): { block: Buffer; endsStream: boolean } | undefined {
     const started = this.#started;
     if (started === undefined) {
@@ -59,7 +60,7 @@ export class HeaderBlocks {
     return { block: Buffer.concat(started.parts), endsStream: started.endsStream };
   }
 
-  /** Reads the block in `bytes` from `start` to `end`. */
+  /** Decodes the block in `bytes` from `start` to `end`. */
   read(bytes: Buffer, begin: number, end: number): RequestHead {
     const decoder = this.#decoder;
     if (this.#knownAt !== decoder.changes) {

@@ -1,4 +1,4 @@
-// A request in HTTP/2 that is not gRPC, and its answer.
+// A non-gRPC request over HTTP/2, and its response.
 import { headerFrames } from './answers.js';
 import { http2Error } from './frames.js';
 import { messageBytesMaxByDefault } from './options.js';
@@ -30,13 +30,13 @@ export class HttpExchange extends Stream {
     this.#handler = handler;
   }
 
-  /** Waits for the whole request. */
+  /** Does nothing, because the handler runs only when the request is complete. */
   begin(): void {}
 
   received(bytes: Buffer, begin: number, end: number): void {
     if (this.#hasAnswered) return;
     this.#host.hold(this, this.heldBytes + end - begin);
-    // A view would keep all that the socket read with it.
+    // Copy the bytes, because a view would retain the socket's whole read buffer.
     this.#parts.push(Buffer.from(bytes.subarray(begin, end)));
     const { messageBytesMax = messageBytesMaxByDefault } = this.#host.options;
     if (this.heldBytes > messageBytesMax * textFactor)
@@ -69,7 +69,7 @@ export class HttpExchange extends Stream {
     this.#onDrained?.();
   }
 
-  /** Its bodies are made before they wait. */
+  /** Never called, because response bodies are generated before they are queued. */
   broken(): void {}
 
   sent(): void {
@@ -118,6 +118,6 @@ export class HttpExchange extends Stream {
   }
 }
 
-/** A message in JSON takes more room than one of gRPC. */
+/** A message is larger in JSON than in protobuf. */
 const textFactor = 2;
 const noBody = Buffer.alloc(0);

@@ -1,4 +1,4 @@
-// The frames and header blocks of HTTP/2, for programs that stand between a client and a server.
+// HTTP/2 frames and header blocks, for proxies between a client and a server.
 export { FrameReader, clientPreface } from './frame-reader.js';
 export type { FrameHandler } from './frame-reader.js';
 export {

@@ -1,4 +1,4 @@
-// A gRPC server on sockets: HTTP/2 frames, header compression, calls and streams.
+// A gRPC server on raw sockets: HTTP/2 frames, header compression, calls and streams.
 export { GrpcError, grpcStatus } from './status.js';
 export { refusalOfLength } from './sent-limit.js';
 export { serveGrpc } from './serve.js';

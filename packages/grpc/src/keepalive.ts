@@ -1,4 +1,5 @@
-// Finds clients that are gone without a word: after a long silence they are asked, and have to answer.
+// Detects clients that vanished without closing the connection. After a long silence, a client is
+// pinged and must respond.
 import type { Clock, Timer } from '@corral/kit';
 
 type KeepaliveOptions = {

@@ -1,4 +1,4 @@
-// Puts messages of gRPC together from the data of a stream, wherever frames have cut it.
+// Assembles gRPC messages from a stream's data, regardless of frame boundaries.
 import { gunzip } from './gzip.js';
 import { GrpcError, grpcStatus } from './status.js';
 
@@ -8,17 +8,20 @@ const noBytes = Buffer.alloc(0);
 export class MessageReader {
   readonly #bytesMax: number;
   readonly #isGzip: boolean;
-  /** The message that is not whole yet, with its prefix; its first `heldBytes` bytes are there. */
+  /** The incomplete message, including its prefix. Only the first `heldBytes` bytes are valid. */
   #part = noBytes;
   heldBytes = 0;
 
-  /** `isGzip`: messages may be compressed. */
+  /** With `isGzip`, messages may be compressed. */
   constructor(bytesMax: number, isGzip: boolean) {
     this.#bytesMax = bytesMax;
     this.#isGzip = isGzip;
   }
 
-  /** Gives each message that ends within these bytes to `onMessage`. Throws a `GrpcError` for one that is refused. */
+  /**
+   * Passes each message that ends in these bytes to `onMessage`. Throws a `GrpcError` for an
+   * invalid or oversized message.
+   */
   read(bytes: Buffer, begin: number, end: number, take: (message: Buffer) => void): void {
     let at = begin;
     if (this.heldBytes > 0) {
@@ -59,7 +62,7 @@ export class MessageReader {
     return length;
   }
 
-  /** Copies bytes: a view would keep all that the socket read with them. */
+  /** Copies the bytes, because a view would retain the socket's whole read buffer. Returns their number. */
   #hold(bytes: Buffer, begin: number, end: number): number {
     if (end <= begin) return 0;
     const length = this.heldBytes + end - begin;

@@ -1,22 +1,22 @@
-// Messages of gRPC as a stream carries them, for clients and for those between a client and its server.
+// The length-prefixed framing of gRPC messages, for clients and proxies.
 import { gunzipSync } from 'node:zlib';
 
 const prefixBytes = 5;
 
 type Unpack = (message: Buffer) => Buffer | undefined;
 
-/** Cuts data into messages, wherever frames have cut it. */
+/** Splits data into messages, regardless of frame boundaries. */
 export class Messages {
   readonly #unpack: Unpack;
   #held: Buffer[] = [];
   #heldBytes = 0;
 
-  /** `decompress` reads a compressed message; one for which it gives undefined is left out. */
+  /** `decompress` decodes a compressed message. If it returns undefined, the message is skipped. */
   constructor(unpack: Unpack = (message) => gunzipSync(message)) {
     this.#unpack = unpack;
   }
 
-  /** The messages that end in this piece. */
+  /** Returns the messages that end in this chunk. */
   read(piece: Buffer): readonly Buffer[] {
     this.#held.push(piece);
     this.#heldBytes += piece.length;
@@ -35,7 +35,7 @@ export class Messages {
     return messages;
   }
 
-  /** The first piece, with at least so many bytes. */
+  /** Returns the first buffered chunk, after merging all chunks if it is shorter than `length`. */
   #first(length: number): Buffer {
     let [first = Buffer.alloc(0)] = this.#held;
     if (first.length < length) {
@@ -46,7 +46,7 @@ export class Messages {
   }
 }
 
-/** One message as a stream carries it. */
+/** Adds the 5-byte gRPC prefix to a message. */
 export function framed(message: Uint8Array): Buffer {
   const bytes = Buffer.alloc(prefixBytes + message.length);
   bytes.writeUInt32BE(message.length, 1);

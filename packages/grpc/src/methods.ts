@@ -1,63 +1,65 @@
-// The methods that a program gives to the server, and the calls that it gets.
+// The methods that a program registers with the server, and the calls that they receive.
 import type { Socket } from 'node:net';
 
 /** The headers of a request. */
 export interface Metadata extends Iterable<readonly [name: string, value: string]> {
-  /** The first value of a header; `name` is in lower case. */
+  /** Returns the first value of a header. `name` must be lowercase. */
   get(name: string): string | undefined;
 }
 
-/** A message that is made while it is sent. An error of `next` ends its call. */
+/** A message that is generated while it is being sent. If `next` throws, the call ends. */
 export type LongMessage = {
-  /** All its bytes. */
+  /** The total size in bytes. */
   readonly length: number;
   /**
-   * The next bytes, at least one; asked for when the client takes more, until `length` bytes were given. They
-   * are sent or copied before the next call, which may use their memory again.
+   * Returns the next bytes, at least one. Called whenever the client can accept more, until
+   * `length` bytes have been returned. The bytes are sent or copied before the next call, which may
+   * reuse their memory.
    */
   readonly next: () => Uint8Array;
 };
 
-/** A call under way. */
+/** A call in progress. */
 export interface Call {
   /** `/package.Service/Method` */
   readonly path: string;
   readonly metadata: Metadata;
-  /** When the client gives up, on the `now()` of the server's clock. The server answers then. */
+  /** The client's deadline, in terms of the server clock's `now()`. The server ends the call at that time. */
   readonly deadline: number | undefined;
   readonly socket: Socket;
   /**
-   * Set it to hear, once, that the call has ended without the method: the client cancelled, its deadline
-   * passed, the connection closed, a message could not be read or sent, or a callback of a stream threw.
-   * Nothing that the call sends from then on goes out. A method that gave a `LongMessage` hears it as long
-   * as that is on its way.
+   * Called once if the call ends for a reason outside the method: the client canceled, the deadline
+   * passed, the connection closed, a message could not be read or sent, or a stream callback threw.
+   * Anything that the call sends afterwards is dropped. A method that returned a `LongMessage` is
+   * notified for as long as that message is being sent.
    */
   onCancel: (() => void) | undefined;
 }
 
-/** A call with any number of messages in both directions. Its callbacks are to be set before the method returns. */
+/** A call with any number of messages in both directions. Set its callbacks before the method returns. */
 export interface StreamCall extends Call {
-  /** `message` is a view of what the socket read: copy what is kept for long. */
+  /** `message` is a view of the socket's read buffer, so copy anything that is kept for long. */
   onMessage: ((message: Buffer) => void) | undefined;
-  /** The client sends no more messages; it may well wait for more of them. */
+  /** Called when the client has finished sending. It may still be waiting for messages. */
   onHalfClose: (() => void) | undefined;
-  /** The stream takes messages again after a `send` that returned false. */
+  /** Called when the stream can accept messages again after `send` returned false. */
   onDrain: (() => void) | undefined;
   /**
-   * Sends a message, whose bytes may not change from then on. False: the message is taken, and the next
-   * one is to wait for `onDrain`, as the client or the network takes no more now.
+   * Sends a message, whose bytes must not change afterwards. Returns false if the client or the
+   * network cannot keep up. The message is still queued, but the next one should wait for
+   * `onDrain`.
    */
   send(message: Uint8Array | LongMessage): boolean;
-  /** Ends the call with status 0, behind all that was sent. */
+  /** Ends the call with status OK, after all queued messages. */
   end(): void;
-  /** Ends the call with an error, behind all that was sent. */
+  /** Ends the call with an error, after all queued messages. */
   fail(code: number, message: string): void;
 }
 
 /**
- * A unary method answers at once where it can, since a promise costs time. It throws (or rejects with) a
- * `GrpcError`; any other error is logged, and the client gets status 13. `request` is a view of what the
- * socket read: copy what is kept for long.
+ * A unary method should return synchronously if it can, because a promise costs time. It throws or
+ * rejects with a `GrpcError`. Any other error is logged, and the client gets status 13 (INTERNAL).
+ * `request` is a view of the socket's read buffer, so copy anything that is kept for long.
  */
 export type UnaryMethod = {
   readonly unary: (request: Buffer, call: Call) => Answer | Promise<Answer>;

@@ -8,62 +8,77 @@ export const messageBytesMaxByDefault = 2 * 1024 * 1024;
 export type GrpcOptions = {
   readonly services: Services;
   readonly clock: Clock;
-  /** Hears of errors that no client may read: those that are no `GrpcError`. */
+  /** Receives the errors that are not a `GrpcError`, which must not be shown to clients. */
   readonly onError: (error: unknown, path: string) => void;
-  /** Asked for each call of a method that is there; what it gives hears what comes of the call. */
+  /**
+   * Called for each call of a registered method. The observer that it returns is notified of the
+   * call's messages and status.
+   */
   readonly observe?: ((path: string, metadata: Pick<Metadata, 'get'>) => CallObserver) | undefined;
-  /** Answers requests that are not gRPC. Without it they are reset. */
+  /** Handles requests that are not gRPC. Without a handler, their streams are reset. */
   readonly http?: HttpHandler;
-  /** A request message above this many bytes is refused with status 8, plain HTTP of twice the size with 413. Default: 2 MiB. */
+  /**
+   * A larger request message is rejected with status 8 (RESOURCE_EXHAUSTED), and a non-gRPC body of
+   * more than twice this size with 413. Default: 2 MiB.
+   */
   readonly messageBytesMax?: number;
   /**
-   * Calls under way on one connection. Clients are told, and wait with further ones. Default: 16,384; 4,294,967,295 is
-   * no limit.
+   * The limit on concurrent calls per connection. It is announced to clients, which queue further
+   * calls. Default: 16,384. 4,294,967,295 means no limit.
    */
   readonly streamsMax?: number;
-  /** After this silence the client is asked whether it is there. Default: 2 hours. */
+  /** The client is pinged after this much silence. Default: 2 hours. */
   readonly keepaliveIntervalMs?: number;
-  /** How long it may take to answer that, or to close a connection that has ended. Default: 20 seconds. */
+  /**
+   * How long the client may take to answer a keepalive ping, or to close a finished connection.
+   * Default: 20 seconds.
+   */
   readonly keepaliveTimeoutMs?: number;
-  /** Clients that ping more often lose their connection, as with Go's servers. Default: 0, they may, but for floods. */
+  /**
+   * As with Go's servers, clients that ping more often than this are disconnected. Default: 0,
+   * which allows anything short of a flood.
+   */
   readonly pingIntervalMinMs?: number;
 };
 
 export interface CallObserver {
-  /** A message came, and had so many bytes. */
+  /** A message of this size has arrived. */
   received(bytes: number): void;
   sent(bytes: number): void;
-  /** Once, with the status that the client got. */
+  /** Called once, with the status that the client received. */
   ended(code: number): void;
 }
 
-/** A plain HTTP request that came in HTTP/2. */
+/** A non-gRPC request that arrived over HTTP/2. */
 export type HttpRequest = {
   readonly method: string;
-  /** With its query. */
+  /** Includes the query string. */
   readonly path: string;
   readonly authority: string;
   readonly headers: Metadata;
   readonly body: Buffer;
   readonly socket: Socket;
-  /** Aborts when the client no longer waits. */
+  /** Aborted when the client cancels or disconnects. */
   readonly signal: AbortSignal;
 };
 
 export type HttpAnswer = {
   readonly status: number;
-  /** Names in lower case. */
+  /** The names must be lowercase. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Parts of an iterable leave as they come. It is ended at its next part when the client no longer waits. */
+  /**
+   * The chunks of an iterable are sent as they are produced. If the client cancels, the iteration
+   * ends at the next chunk.
+   */
   readonly body: Uint8Array | AsyncIterable<Uint8Array>;
 };
 
 export type HttpHandler = (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
 
-/** A connection that is served. */
+/** A connection that is being served. */
 export interface GrpcConnection {
-  /** Takes no new calls, lets those under way end, and closes. Resolves when the connection is closed. */
+  /** Stops accepting calls, waits for those in progress, then closes. Resolves when the connection is closed. */
   drain(): Promise<void>;
-  /** Closes at once; calls under way are cancelled. */
+  /** Closes immediately, and cancels the calls in progress. */
   close(): void;
 }

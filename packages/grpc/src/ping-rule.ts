@@ -1,9 +1,9 @@
-// How often a client may ask whether the connection lives, counted as servers of Go do: a program that pings too
-// often loses its calls here as it would there. (grpc-go, http2_server.go)
+// Limits how often a client may ping, with the same rules as Go's servers. A program that pings too
+// often therefore loses its calls here just as it would there (grpc-go, http2_server.go).
 
-/** That many early pings are forgiven, until the server sends something to a call. */
+/** The number of too-frequent pings that are tolerated. The count resets when the server sends on a stream. */
 const strikesMax = 2;
-/** Without calls there is nothing whose connection would matter. */
+/** The minimum interval while there are no calls, when a client has no reason to check the connection. */
 const idleIntervalMs = 2 * 60 * 60 * 1_000;
 
 export class PingRule {
@@ -15,7 +15,10 @@ export class PingRule {
     this.#intervalMs = intervalMs;
   }
 
-  /** A ping has come. `hasSentToStream`: a call got something since the last one. False: there were too many. */
+  /**
+   * Records a ping, and returns false if there have been too many. `hasSentToStream` says whether
+   * the server has sent on any stream since the previous ping.
+   */
   allows(now: number, hasAnswered: boolean, hasCalls: boolean): boolean {
     const isEarly = now < this.#lastAt + (hasCalls ? this.#intervalMs : idleIntervalMs);
     this.#lastAt = now;

@@ -1,9 +1,9 @@
-// Reads the header fields of a request.
+// Parses and validates the header fields of a request.
 import type { HeaderField } from './hpack/static-table.js';
 import type { Metadata, Method, Services } from './methods.js';
 import { grpcStatus } from './status.js';
 
-/** Why a request of gRPC is answered without a look at its message. */
+/** The error with which a gRPC request is rejected based on its headers alone. */
 export type Refusal = {
   readonly httpStatus: number;
   readonly code: number;
@@ -12,7 +12,7 @@ export type Refusal = {
 
 export class RequestHead implements Metadata {
   readonly fields: readonly HeaderField[];
-  /** False: the fields are no request at all. */
+  /** Whether the fields form a well-formed HTTP/2 request. */
   readonly isSound: boolean;
   readonly httpMethod: string;
   readonly path: string;
@@ -20,7 +20,7 @@ export class RequestHead implements Metadata {
   readonly contentType: string;
   readonly isGrpc: boolean;
   readonly timeoutMs: number | undefined;
-  /** Messages may be compressed with it. */
+  /** Whether messages may be gzip-compressed. */
   readonly isGzip: boolean;
   readonly method: Method | undefined;
   readonly refusal: Refusal | undefined;
@@ -96,7 +96,7 @@ export class RequestHead implements Metadata {
 }
 
 const colon = 0x3a;
-/** Fields of HTTP/1.1 that HTTP/2 forbids. */
+/** Connection-specific HTTP/1.1 headers, which HTTP/2 forbids. */
 const hopByHop = new Set([
   'connection',
   'keep-alive',
@@ -120,7 +120,7 @@ function readTimeout(text: string): number | undefined {
   return unit === undefined || !/^\d{1,8}$/.test(digits) ? undefined : Number(digits) * unit;
 }
 
-/** Go's servers say it in these words, which clients show. */
+/** Uses the same wording as Go's servers, because clients display it. */
 function unknownMethod(path: string, services: Services): string {
   const slash = path.lastIndexOf('/');
   if (slash <= 0) return `malformed method name: "${path}"`;

@@ -1,6 +1,6 @@
-// Puts the frames of all streams of a connection into as few writes as can be. Data that the peer or the
-// network does not take waits in its stream. Short messages go first, long ones take turns piece by piece,
-// so an event of a watch never waits for a large answer.
+// Batches the frames of all of a connection's streams into as few writes as possible. Data that the
+// peer or the network cannot accept yet is queued in its stream. Short messages go first and long
+// ones are interleaved frame by frame, so a watch event never waits for a large response.
 import type { Socket } from 'node:net';
 import {
   frameBytesMax,
@@ -15,56 +15,61 @@ import {
 import type { LongMessage } from './methods.js';
 import type { Stream } from './stream.js';
 
-/** With more than this in one write, data waits in the streams. */
+/** Once a write is this large, further data is queued in the streams. */
 const writeBytesMax = 64 * 1024;
-/** The bytes that long messages can count on in each write. */
+/** The part of each write that is reserved for long messages. */
 const longShare = frameBytesMax;
-/** The least that is reserved for a write. */
+/** The smallest buffer that is allocated for a write. */
 const writeBytesMin = 256;
-/** Compressed flag and length, which every message of gRPC begins with. */
+/** The compressed flag and the length, with which every gRPC message starts. */
 const prefixBytes = 5;
 const tableBytesAtStart = 4_096;
 const noBytes = Buffer.alloc(0);
 
 /**
- * The memory of a large write that the socket took at once. Buffers of this size make the collector of garbage
- * look through the whole store, again and again during a long list.
+ * The buffer of a large write that the socket accepted immediately, kept for reuse. Allocating
+ * buffers of this size makes the garbage collector scan the whole store, over and over during a
+ * long range response.
  */
 let spare = noBytes;
 
-/** They write at the end of this turn. One task does that for all: an event may go to thousands. */
+/**
+ * Senders that flush at the end of this event-loop iteration. One task flushes them all, because an
+ * event may go to thousands of connections.
+ */
 const planned: Sender[] = [];
 /**
- * They have more to write, and go on one by one, each behind the input that has come meanwhile. A client on
- * the same machine reads so fast that its socket is never full, and nobody else would get a turn.
+ * Senders that have more to write. They continue one at a time, each after pending input has been
+ * handled. Otherwise a local client, which reads so fast that its socket is never full, would
+ * starve all others.
  */
 const unfinished: Sender[] = [];
 
 export class Sender {
-  /** How many bytes the peer takes on all streams together. */
+  /** The connection's send window: how many bytes the peer accepts across all streams. */
   window = windowAtStart;
-  /** How many frames were sent to streams. */
+  /** The number of frames sent on streams. */
   streamFrames = 0;
   readonly #socket: Socket;
-  /** The bytes that leave with the next write; its first `#length` bytes are in use. */
+  /** The data for the next write. Only the first `#length` bytes are in use. */
   #bytes = noBytes;
   #length = 0;
-  /** The size of the last write, since the next one is often alike. */
+  /** The size of the last write, which the next one often resembles. */
   #usual = writeBytesMin;
-  /** The socket has not taken the last write yet. */
+  /** Whether the socket has yet to drain the last write. */
   #isFull = false;
   #isFlushing = false;
   #isPlanned = false;
   #isUnfinished = false;
-  /** The socket ends behind the next write. */
+  /** Whether to end the socket after the next write. */
   #isEnding = false;
-  /** The next header block has to say that no table is used. */
+  /** Whether the next header block must start by setting the HPACK table size to 0. */
   #dropsTable = false;
   #hasDroppedTable = false;
-  /** Streams whose next data may go, in the order of their turns. */
+  /** Streams with data that is ready to send, in round-robin order. */
   readonly #short = new Set<Stream>();
   readonly #long = new Set<Stream>();
-  /** Streams that were told to wait, and shall hear when they need not any more. */
+  /** Streams that were told to wait, and must be notified when they can send again. */
   readonly #paused = new Set<Stream>();
 
   constructor(socket: Socket) {
@@ -75,12 +80,12 @@ export class Sender {
     });
   }
 
-  /** The bytes that gather while the peer reads nothing, beside the data that waits in the streams. */
+  /** The bytes that have accumulated while the peer is not reading, excluding data queued in the streams. */
   get unreadBytes(): number {
     return this.#isFull ? this.#length : 0;
   }
 
-  /** Sends a whole frame, which belongs to the stream `id`. */
+  /** Sends a complete frame on stream `id`. */
   frame(frame: Uint8Array, id: number): void {
     if (this.#dropsTable && frame[3] === frameType.headers) {
       this.#dropsTable = false;
@@ -93,33 +98,36 @@ export class Sender {
     writeStreamId(this.#bytes, at, id);
   }
 
-  /** Sends a frame as it is. */
+  /** Sends a frame unchanged. */
   control(frame: Uint8Array): void {
     const at = this.#reserve(frame.length);
     this.#bytes.set(frame, at);
   }
 
-  /** Sends a whole answer: the frames `headers` and `endFrame`, and a message between them. */
+  /** Sends a complete unary response: `headers`, the message and `endFrame`. */
   answer(stream: Stream, head: Buffer, message: Uint8Array | LongMessage, last: Buffer): void {
     this.frame(head, stream.id);
     this.#send(stream, message);
     this.end(stream, last);
   }
 
-  /** Sends a message of gRPC. False: it is taken, and the stream hears when the next one may come. */
+  /**
+   * Sends a gRPC message. If this returns false, the message is queued, and the stream is notified
+   * when it can send the next one.
+   */
   message(stream: Stream, message: Uint8Array | LongMessage): boolean {
     this.#send(stream, message);
     return this.#takesMore(stream);
   }
 
-  /** As `message`, for bytes as they are. */
+  /** Like `sendMessage`, but for raw bytes without a gRPC prefix. */
   data(stream: Stream, data: Uint8Array): boolean {
     stream.wait(data);
     this.resume(stream);
     return this.#takesMore(stream);
   }
 
-  /** Ends a stream with this frame, behind its data. */
+  /** Ends a stream with `endFrame`, after its queued data. */
   end(stream: Stream, last: Uint8Array): void {
     if (stream.waitingBytes > 0) {
       stream.last = last;
@@ -131,8 +139,8 @@ export class Sender {
   }
 
   /**
-   * The peer has set the size of our header table. Where that is below what it was, the next block has to say
-   * that we follow. As none uses the table, the smallest size is right once for ever.
+   * Applies the peer's limit on our HPACK table. If it is below the default, the next header block
+   * must confirm the change. We never use the table, so setting its size to 0 once is enough.
    */
   followTableSize(bytesMax: number): void {
     if (bytesMax >= tableBytesAtStart || this.#hasDroppedTable) return;
@@ -140,20 +148,20 @@ export class Sender {
     this.#dropsTable = true;
   }
 
-  /** Ends the socket behind all frames that are ready. */
+  /** Ends the socket after all frames that are ready. */
   close(): void {
     this.#isEnding = true;
     this.plan();
   }
 
-  /** The stream has data, or its window has grown. */
+  /** Schedules a stream that has new data or a larger window. */
   resume(stream: Stream): void {
     if (stream.waitingBytes === 0 || stream.window <= 0) return;
     this.#line(stream);
     this.plan();
   }
 
-  /** Nothing more goes out on the stream. */
+  /** Drops a stream's queued data, and stops scheduling it. */
   forget(stream: Stream): void {
     stream.dropWaiting();
     this.#short.delete(stream);
@@ -161,20 +169,23 @@ export class Sender {
     this.#paused.delete(stream);
   }
 
-  /** Writes at the end of this turn, when all that is ready now has had its say. */
+  /**
+   * Schedules a flush for the end of this event-loop iteration, so that everything that is ready by
+   * then shares one write.
+   */
   plan(): void {
     if (this.#isPlanned || this.#isFlushing) return;
     this.#isPlanned = true;
-    // Promises that are settled by now come first, and Node's own queue behind them.
+    // Going through a microtask and then `nextTick` lets already settled promises run first.
     if (planned.push(this) === 1) queueMicrotask(() => process.nextTick(flushPlanned));
   }
 
-  /** Lets all frames up to the next `flush`, which has to follow, leave with it. */
+  /** Buffers all frames until the next `flush`, which the caller must make. */
   hold(): void {
     this.#isPlanned = true;
   }
 
-  /** Writes all that the socket takes now. */
+  /** Writes as much as the socket accepts now. */
   flush(): void {
     this.#isPlanned = false;
     if (this.#isFull || this.#isFlushing) return;
@@ -186,13 +197,13 @@ export class Sender {
     this.#isFlushing = false;
     const length = this.#length;
     if (length > 0) this.#write();
-    // The socket says when it takes more.
+    // The socket's 'drain' event triggers the next flush.
     if (this.#needsDrain()) return;
     if (this.#isEnding) this.#socket.end();
     else if (length >= writeBytesMax || this.#hasReady()) this.#goOnLater();
   }
 
-  /** It is its turn to go on. */
+  /** Continues a backlogged sender. */
   goOn(): void {
     this.#isUnfinished = false;
     this.flush();
@@ -208,7 +219,7 @@ export class Sender {
     return this.#isFull;
   }
 
-  /** Some data waits for nothing but its turn. */
+  /** Whether any stream has data that flow control allows to be sent. */
   #hasReady(): boolean {
     return this.window > 0 && this.#short.size + this.#long.size > 0;
   }
@@ -263,11 +274,11 @@ export class Sender {
     return false;
   }
 
-  /** Gives streams their turns until the write is as long as `lengthMax`. */
+  /** Takes frames from the streams in round-robin order until the write reaches `lengthMax` bytes. */
   #fill(streams: Set<Stream>, until: number): void {
     for (const stream of streams) {
       if (this.#length >= until || this.window <= 0) return;
-      // An item that is added to a set again comes last, and in the same walk.
+      // A stream that is added to the set again goes to its end, and is visited again by this loop.
       streams.delete(stream);
       const room = Math.min(stream.waitingBytes, stream.window, this.window, frameBytesMax);
       const length = room <= 0 ? 0 : stream.make(room);
@@ -284,7 +295,7 @@ export class Sender {
     }
   }
 
-  /** Puts a stream behind those that wait for their turn already. */
+  /** Appends a stream to the short or the long queue. */
   #line(stream: Stream): void {
     if (stream.waitingBytes <= frameBytesMax) {
       this.#long.delete(stream);
@@ -304,7 +315,7 @@ export class Sender {
     }
   }
 
-  /** The place for `length` bytes of data, behind the head of their frame. */
+  /** Writes a DATA frame header, and returns the offset for its `length` payload bytes. */
   #reserveData(stream: Stream, length: number): number {
     stream.window -= length;
     this.window -= length;
@@ -347,10 +358,10 @@ function goOnWithOne(): void {
   sender?.goOn();
 }
 
-/** The end of a body that has no trailers. */
+/** The empty DATA frame that ends a body without trailers. */
 export const endOfData = Buffer.from([0, 0, 0, frameType.data, frameFlag.endStream, 0, 0, 0, 0]);
 
-/** A frame of headers that begins with a table size of 0. */
+/** Prepends a table size update of 0 to a HEADERS frame. */
 function withoutTable(frame: Uint8Array): Buffer {
   const block = Buffer.concat([Buffer.of(0x20), frame.subarray(frameHeadBytes)]);
   return frameOf(frameType.headers, frame[4] ?? 0, 0, block);

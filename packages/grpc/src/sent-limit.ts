@@ -1,9 +1,9 @@
-// The longest message that the server of etcd sends, also in answer to its own JSON gateway.
+// The size limit on messages that etcd's server sends, including those to its own JSON gateway.
 import { GrpcError, grpcStatus } from './status.js';
 
 const sentBytesMax = 2 ** 31 - 1;
 
-/** The error that a client gets in place of a longer message. */
+/** Returns the error that a client gets if a message of this length is too large to send. */
 export function refusalOfLength(length: number): GrpcError | undefined {
   if (length <= sentBytesMax) return undefined;
   const sizes = `(${length} vs. ${sentBytesMax})`;

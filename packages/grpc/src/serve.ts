@@ -1,4 +1,4 @@
-// Joins a socket and the protocol on it, from the first byte to the last.
+// Connects a socket to the HTTP/2 implementation for the lifetime of the connection.
 import type { Socket } from 'node:net';
 import type { Timer } from '@corral/kit';
 import { Connection } from './connection.js';
@@ -9,8 +9,8 @@ const keepaliveIntervalMsByDefault = 2 * 60 * 60 * 1_000;
 const keepaliveTimeoutMsByDefault = 20_000;
 
 /**
- * Serves HTTP/2 on a socket, plain or TLS. `firstBytes` is what another reader has taken from it already,
- * which begins with `PRI`; that reader has removed its listeners.
+ * Serves HTTP/2 on a plain or TLS socket. `firstBytes` is what another reader has already read from
+ * the socket, and starts with `PRI`. That reader must have removed its listeners.
  */
 export function serveGrpc(
   socket: Socket,
@@ -20,7 +20,8 @@ export function serveGrpc(
   const { clock, keepaliveTimeoutMs: timeoutMs = keepaliveTimeoutMsByDefault } = options;
   let lingering: Timer | undefined;
   const connection = new Connection(socket, options, () => {
-    // The client has time to read the last words: a socket that is closed at once may lose them.
+    // Give the client time to read the final frames, which closing the socket immediately could
+    // discard.
     lingering = clock.setTimer(timeoutMs, () => socket.destroy(), { background: true });
   });
   const keepalive = new Keepalive({
@@ -40,7 +41,7 @@ export function serveGrpc(
     if (socket.closed) onClose();
     else socket.once('close', onClose);
   });
-  // Node closes the socket behind an error.
+  // Node closes the socket after an error.
   socket.on('error', () => undefined);
   socket.on('data', (chunk: Buffer) => {
     keepalive.heard();

@@ -1,4 +1,4 @@
-// The codes of gRPC, and the one error that reaches a client with its own words.
+// The gRPC status codes, and the only error class whose message reaches the client.
 
 export const grpcStatus = {
   ok: 0,
@@ -20,7 +20,10 @@ export const grpcStatus = {
   unauthenticated: 16,
 } as const;
 
-/** Ends a call with this code (of `grpcStatus`) and message. A message is text for people, and for clients that compare it. */
+/**
+ * Ends a call with a `grpcStatus` code and a message. The message is read by people, and some
+ * clients also match on it.
+ */
 export class GrpcError extends Error {
   readonly code: number;
 

@@ -1,4 +1,4 @@
-// The needs of a stream that its connection meets.
+// What a stream needs from its connection.
 import type { Socket } from 'node:net';
 import type { GrpcOptions } from './options.js';
 import type { Sender } from './sender.js';
@@ -8,12 +8,12 @@ export interface StreamHost {
   readonly options: GrpcOptions;
   readonly sender: Sender;
   readonly socket: Socket;
-  /** The stream has sent all, or sends nothing more. */
+  /** Removes a stream that has finished sending. */
   forget(stream: Stream): void;
-  /** Ends a stream without an answer. */
+  /** Ends a stream with RST_STREAM instead of a response. */
   reset(stream: Stream, code: number): void;
-  /** The memory that the stream occupies has changed. */
+  /** Records how much memory the stream holds. */
   hold(stream: Stream, bytes: number): void;
-  /** Lets the client send as much again as it has sent. */
+  /** Extends the stream's receive window by the amount that the client has sent. */
   grant(stream: Stream): void;
 }

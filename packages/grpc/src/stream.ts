@@ -1,29 +1,32 @@
-// A stream of HTTP/2: its data that waits to be sent, its windows, and what it wants to hear.
+// An HTTP/2 stream: its send queue, its flow-control windows, and the events that subclasses handle.
 import type { LongMessage } from './methods.js';
 
-/** The part of a long message that is not made yet. */
+/** The part of a `LongMessage` that has not been generated yet. */
 type Unmade = { readonly next: () => Uint8Array; bytes: number; hasBegun: boolean };
 
 const nothing: (Uint8Array | Unmade)[] = [];
 
-/** `Connection` tells a stream what comes, `Sender` moves what it sends into frames. */
+/** `Connection` passes incoming events to a stream, and `Sender` turns the stream's queued data into frames. */
 export abstract class Stream {
   readonly id: number;
-  /** When the client gives up, on the `now()` of the clock. */
+  /** The client's deadline, in terms of the clock's `now()`. */
   readonly deadline: number | undefined;
-  /** How many bytes the peer takes on this stream now; below 0 where it has lowered its windows. */
+  /**
+   * The send window: how many bytes the peer accepts on this stream. It can be negative after the
+   * peer lowers its initial window size.
+   */
   window: number;
-  /** The bytes that are to be sent; much of a long message is yet to be made. */
+  /** The bytes waiting to be sent, including the ungenerated part of a long message. */
   waitingBytes = 0;
-  /** Bytes that came since the peer was last told to go on. */
+  /** The bytes received since the last WINDOW_UPDATE. */
   unreportedBytes = 0;
-  /** The memory of its unfinished request and its answer. */
+  /** The memory held by the stream's incomplete request and its response. */
   heldBytes = 0;
-  /** The client sends nothing more. */
+  /** Whether the client has finished sending. */
   isHalfClosed = false;
-  /** The frame that ends the stream, behind all that waits. */
+  /** The frame that ends the stream after all queued data. */
   last: Uint8Array | undefined;
-  /** A stream is made for each call, and few have to wait. */
+  /** Starts as a shared empty array, because every call creates a stream and few ever queue data. */
   #waiting = nothing;
   #offset = 0;
   #unmadeBytes = 0;
@@ -34,28 +37,28 @@ export abstract class Stream {
     this.window = window;
   }
 
-  /** The head of its request is there. */
+  /** Called when the request headers have arrived. */
   abstract begin(): void;
 
-  /** Data came: `bytes` from `begin` to `end`. */
+  /** Called with incoming data, which is `bytes` from `start` to `end`. */
   abstract received(bytes: Buffer, begin: number, end: number): void;
 
-  /** The client sends nothing more. */
+  /** Called when the client has finished sending. */
   abstract halfClosed(): void;
 
-  /** The client or the connection is gone. */
+  /** Called when the stream is reset or the connection closes. */
   abstract cancelled(): void;
 
-  /** The stream takes data again, having refused some. */
+  /** Called when the stream can send again after backpressure. */
   abstract drained(): void;
 
-  /** The frame that ends the stream is on its way. */
+  /** Called when the frame that ends the stream has been added to a write. */
   abstract sent(): void;
 
-  /** A long message could not be made to its end. */
+  /** Called when generating a long message fails. */
   abstract broken(error: unknown): void;
 
-  /** How much of what waits is in memory. */
+  /** The part of `queuedBytes` that is in memory. */
   get madeBytes(): number {
     return this.waitingBytes - this.#unmadeBytes;
   }
@@ -69,7 +72,10 @@ export abstract class Stream {
     this.#unmadeBytes += length;
   }
 
-  /** How many of the next `length` bytes can be sent now. 0: they could not be made, and `handleGenerateError` has heard why. */
+  /**
+   * Generates data as needed, and returns how many of the next `length` bytes can be sent now. If
+   * generating fails, calls `handleGenerateError` and returns 0.
+   */
   make(length: number): number {
     if (this.#unmadeBytes === 0) return length;
     let made = -this.#offset;
@@ -77,7 +83,7 @@ export abstract class Stream {
       for (let at = 0; made < length; at++) {
         const part = this.#waiting[at];
         if (part === undefined) break;
-        // The bytes before it are its own, and may be gone when it gives more.
+        // The preceding bytes came from this same message, and its next call may overwrite them.
         if (at > 0 && !(part instanceof Uint8Array) && part.hasBegun) break;
         made += this.#makeAt(at, part);
       }
@@ -88,7 +94,7 @@ export abstract class Stream {
     }
   }
 
-  /** Moves the next `length` bytes, which are made, to `target`. */
+  /** Moves the next `length` bytes, which must have been generated, to `target`. */
   take(length: number, target: Buffer, at: number): void {
     this.waitingBytes -= length;
     const end = at + length;
@@ -123,7 +129,7 @@ export abstract class Stream {
     this.waitingBytes += length;
   }
 
-  /** The length of the bytes at this place, which are made if need be. */
+  /** Returns the length of the bytes at `index` in the queue, generating them first if necessary. */
   #makeAt(at: number, part: Uint8Array | Unmade): number {
     if (part instanceof Uint8Array) return part.length;
     const bytes = part.next();

@@ -1,4 +1,4 @@
-// The streams of a connection: which there are, what each may send and receive, and when it ends.
+// The streams of one connection: their lifecycle, flow control and memory limits.
 import type { Socket } from 'node:net';
 import { Deadlines } from './deadlines.js';
 import type { FloodGuard } from './flood-guard.js';
@@ -22,34 +22,34 @@ import type { StreamHost } from './stream-host.js';
 import type { Stream } from './stream.js';
 
 const streamsMaxByDefault = 16_384;
-/** The bytes that a client may send before it hears from us, on a stream and on all together. */
+/** The receive windows: how much a client may send before a WINDOW_UPDATE, per stream and per connection. */
 export const streamWindow = 1024 * 1024;
 export const connectionWindow = 16 * 1024 * 1024;
-/** The memory that unfinished requests and unread answers may occupy before further calls are refused. */
+/** The memory that incomplete requests and unread responses may hold before new calls are refused. */
 const heldBytesMax = 512 * 1024 * 1024;
 
 export class Streams implements StreamHost {
   readonly options: GrpcOptions;
   readonly sender: Sender;
   readonly socket: Socket;
-  /** How many calls clients are told that they may have under way. */
+  /** The limit on concurrent streams that is announced to clients. */
   readonly countMax: number;
-  /** The last stream that the client has opened, and the last one that it may open. */
+  /** The highest stream ID that the client has opened, and the highest that it may open. */
   lastId = 0;
   lastIdMax = windowMax;
   readonly #guard: FloodGuard;
   readonly #onEnd: () => void;
   readonly #deadlines: Deadlines;
   readonly #streams = new Map<number, Stream>();
-  /** Calls of this turn that have a deadline: most are answered before anybody has to watch it. */
+  /** Calls with a deadline that arrived in the current batch of input. Most finish before they need a timer. */
   readonly #timed: GrpcCall[] = [];
   #turnTime: number | undefined;
-  /** How much a new stream may send. */
+  /** The send window of a new stream. */
   #window = windowAtStart;
   #unreportedBytes = 0;
   #heldBytes = 0;
 
-  /** `onEnd` hears of each stream that has ended. */
+  /** `onEnd` is called whenever a stream ends. */
   constructor(
     socket: Socket,
     sender: Sender,
@@ -70,7 +70,7 @@ export class Streams implements StreamHost {
     return this.#streams.size;
   }
 
-  /** The head of a request is there. */
+  /** Opens a stream for a request whose headers have arrived. */
   open(id: number, endsStream: boolean, head: RequestHead): void {
     this.lastId = id;
     if (id > this.lastIdMax) return;
@@ -87,7 +87,7 @@ export class Streams implements StreamHost {
     }
   }
 
-  /** Fields behind the data of a request say nothing here but that it ends. */
+  /** Request trailers are ignored, except that they end the request. */
   trailers(id: number, endsStream: boolean): void {
     const stream = this.#streams.get(id);
     if (stream === undefined || stream.isHalfClosed) return;
@@ -111,7 +111,7 @@ export class Streams implements StreamHost {
     }
     const stream = this.#streams.get(id);
     if (stream === undefined || stream.isHalfClosed) {
-      // It was on its way when the stream ended.
+      // The frame was already in transit when the stream ended.
       if (id === 0 || id > this.lastId) throw protocolError('data without a stream');
       return;
     }
@@ -130,7 +130,7 @@ export class Streams implements StreamHost {
     else this.grant(stream);
   }
 
-  /** The client takes more data on a stream. */
+  /** Extends a stream's send window. */
   widen(id: number, more: number): void {
     if (id > this.lastId) throw protocolError('WINDOW_UPDATE without a stream');
     const stream = this.#streams.get(id);
@@ -141,7 +141,7 @@ export class Streams implements StreamHost {
     else this.sender.resume(stream);
   }
 
-  /** The client has given a stream up. */
+  /** Handles RST_STREAM from the client. */
   cancel(id: number): void {
     if (id === 0 || id > this.lastId) throw protocolError('RST_STREAM without a stream');
     const stream = this.#streams.get(id);
@@ -150,7 +150,7 @@ export class Streams implements StreamHost {
     this.#drop(stream);
   }
 
-  /** The client has changed the window of each stream; those under way gain or lose as much as new ones. */
+  /** Applies a new initial window size. The windows of open streams change by the same difference. */
   changeWindow(window: number): void {
     const more = window - this.#window;
     if (more === 0) return;
@@ -165,7 +165,7 @@ export class Streams implements StreamHost {
     if (!this.#streams.delete(stream.id)) return;
     this.hold(stream, 0);
     if (stream.deadline !== undefined) this.#deadlines.delete(stream);
-    // The client need not send the rest of its request.
+    // Tell the client that it need not send the rest of its request.
     if (!stream.isHalfClosed) {
       this.#send(numberFrame(frameType.reset, stream.id, http2Error.none));
     }
@@ -186,13 +186,13 @@ export class Streams implements StreamHost {
 
   grant(stream: Stream): void {
     const bytes = stream.unreportedBytes;
-    // A client that does not read its answers gets no room for further requests.
+    // A client that is not reading its responses gets no window for further requests.
     if (bytes < streamWindow / 2 || stream.isHalfClosed || stream.waitingBytes > 0) return;
     stream.unreportedBytes = 0;
     this.#send(numberFrame(frameType.windowUpdate, stream.id, bytes));
   }
 
-  /** All that came at once has been read. */
+  /** Called after a batch of input has been processed. Starts tracking the deadlines of unfinished calls. */
   endTurn(): void {
     this.#turnTime = undefined;
     if (this.#timed.length === 0) return;
@@ -202,7 +202,7 @@ export class Streams implements StreamHost {
     this.#timed.length = 0;
   }
 
-  /** The connection is lost or over. */
+  /** Cancels all streams, because the connection has closed. */
   close(): void {
     this.#deadlines.close();
     const streams = [...this.#streams.values()];

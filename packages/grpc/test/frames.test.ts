@@ -1,4 +1,4 @@
-// The bytes on the wire, and the rules of HTTP/2 that clients may break.
+// Tests the bytes on the wire, and how the server handles clients that violate HTTP/2.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import fc from 'fast-check';
@@ -54,7 +54,7 @@ it('frames are understood wherever the network cuts them', async () => {
       for (const to of [...places.sort((a, b) => a - b), whole.length]) {
         client.send(whole.subarray(from, to));
         from = to;
-        // The server reads in the same process: it gets the parts apart.
+        // The server runs in this process, so yield to let it read each chunk separately.
         await new Promise((resolve) => setImmediate(resolve));
       }
       expect((await client.next('data', 1)).payload).toEqual(framed('first'));
@@ -214,7 +214,7 @@ it('no bytes at all break the server', async () => {
       using client = await RawClient.open(server.port);
       client.send(...frames);
       client.socket.end();
-      // The server closes when its client has: it neither hangs nor throws.
+      // The server must close after the client does, without hanging or throwing.
       await client.closed();
       expect(server.errors).toEqual([]);
     }),

@@ -1,4 +1,4 @@
-// Calls by @grpc/grpc-js, the client that programs for Node use.
+// Tests with @grpc/grpc-js, the client that Node programs use.
 import { Client, credentials, status } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';

@@ -1,4 +1,5 @@
-// Floods and silence: what ends a connection, or refuses a call, before it costs others anything.
+// Tests the protections against floods and silent clients, which close a connection or refuse a
+// call before it harms others.
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { frameFlag, frameOf, frameType } from '../src/frames.js';
@@ -64,7 +65,10 @@ it.each([
 });
 
 describe('a client that pings more often than it may', () => {
-  /** How many pings it sends until the connection ends, and why; it gives up after ten. */
+  /**
+   * Pings until the connection closes, and returns the number of pings and the GOAWAY reason.
+   * Returns 'none' after ten pings.
+   */
   async function endOfPings(
     everyMs: number,
     { watches = true, asks = false }: { watches?: boolean; asks?: boolean } = {},
@@ -73,7 +77,7 @@ describe('a client that pings more often than it may', () => {
     await using server = await startServer(methods, { clock, pingIntervalMinMs: 5_000 });
     using client = await RawClient.open(server.port);
     if (watches) client.send(requestHead(1, '/s.S/Watch'));
-    // Those of the server, and its word for ours.
+    // Skip the server's SETTINGS and its acknowledgment of ours.
     for (const _ of 'ab') await client.next('settings');
     for (let count = 1; count <= 10; count += 1) {
       const id = count * 2 + 1;
@@ -129,7 +133,7 @@ it('a client that never reads the answers to its pings is cut off', async () => 
   using client = await RawClient.open(server.port);
   client.socket.pause();
 
-  // Time passes for the server, so that the rate alone is no reason.
+  // Advance the server's clock, so that the ping rate alone does not close the connection.
   const second = Buffer.concat(Array<Buffer>(1_500).fill(ping));
   while (!client.socket.closed) {
     await new Promise((resolve) => client.socket.write(second, resolve));
@@ -210,7 +214,7 @@ it('a drained connection takes no new calls, and closes behind the last one', as
   const drained = server.connections[0]!.drain();
   expect(reasonOf(await client.next('goAway'))).toEqual({ code: 0, text: '' });
   const asked = await client.next('ping');
-  // This call was on its way when the client heard of the end.
+  // This call was already in transit when the client received the GOAWAY.
   client.send(requestHead(3, '/s.S/Echo'), data(3, framed('taken'), true));
   client.send(frameOf(frameType.ping, frameFlag.ack, 0, asked.payload));
   expect((await client.next('data', 3)).payload).toEqual(framed('taken'));

@@ -1,4 +1,5 @@
-// Many calls at once by h2load, a client on the library that curl and others use.
+// Tests many concurrent calls with h2load, which is built on the HTTP/2 library that curl and
+// others use.
 import { execFile, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-// Plain HTTP over HTTP/2, which a TLS port serves beside gRPC.
+// Tests non-gRPC requests over HTTP/2, which a TLS port serves alongside gRPC.
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { connect } from 'node:http2';

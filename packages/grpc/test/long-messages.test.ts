@@ -1,4 +1,4 @@
-// Messages that are made while they are sent.
+// Tests of `LongMessage`, which is generated while it is being sent.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { GrpcError, grpcStatus } from '../src/index.js';
@@ -6,7 +6,10 @@ import type { Call, LongMessage } from '../src/index.js';
 import { RawClient, data, number, requestHead } from './support/raw-client.js';
 import { call, framed, nodeClient, startServer } from './support/server.js';
 
-/** Bytes that tell their places, in pieces of this length. */
+/**
+ * Returns a message of repeating letters, so that each byte reveals its position, generated in
+ * chunks of `chunkLength`.
+ */
 function countingMessage(length: number, pieceLength: number): LongMessage {
   const memory = Buffer.alloc(pieceLength);
   let at = 0;
@@ -55,7 +58,7 @@ it.each([
   expect(messages).toEqual([message, 'behind it']);
 });
 
-/** A method with a message that seems endless, and what becomes of it. */
+/** Returns a method whose message is practically endless, and counters of its chunks and cancellations. */
 function endless(pieceLength = 10_000) {
   const seen = { pieces: 0, cancelled: 0 };
   const unary = (_: Buffer, context: Call): LongMessage => {
@@ -77,7 +80,7 @@ it('pieces are made when the client takes them', async () => {
 
   client.send(ask(1, '/s.S/List'));
   await client.settled();
-  // The window has room for 65,535 bytes.
+  // The initial window is 65,535 bytes.
   expect(seen.pieces).toBe(7);
 
   client.send(number('windowUpdate', 1, 20_000), number('windowUpdate', 0, 20_000));
@@ -123,7 +126,7 @@ it('others get their turn behind each write, on every connection', async () => {
   }
   clearImmediate(ticking);
 
-  // The first write of each connection, and one that goes on.
+  // One iteration has at most the first write of each connection, plus one continued write.
   expect(Math.max(...turns.values())).toBeLessThanOrEqual(6);
 });
 

@@ -1,4 +1,4 @@
-// The messages of a stream, in whatever pieces they come.
+// Tests splitting of stream data into messages, for any chunk size.
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { Messages, framed } from '../src/messages.js';

@@ -1,4 +1,4 @@
-// Streams of messages: windows, turns, cancelling and deadlines.
+// Tests of streaming calls: flow control, fairness, cancellation and deadlines.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { GrpcError, grpcStatus } from '../src/index.js';
@@ -6,7 +6,7 @@ import type { StreamCall } from '../src/index.js';
 import { RawClient, data, number, reasonOf, requestHead } from './support/raw-client.js';
 import { framed, startServer } from './support/server.js';
 
-/** SETTINGS that open each stream for `bytes`. */
+/** Returns a SETTINGS payload that sets the initial stream window to `bytes`. */
 function windowOf(bytes: number): Buffer {
   const payload = Buffer.alloc(6);
   payload.writeUInt16BE(4);
@@ -14,7 +14,7 @@ function windowOf(bytes: number): Buffer {
   return payload;
 }
 
-/** A method that hands its calls to the test. */
+/** Returns a streaming method that exposes its calls to the test. */
 function takenCalls(): { calls: StreamCall[]; method: { stream: (call: StreamCall) => void } } {
   const calls: StreamCall[] = [];
   return { calls, method: { stream: (call) => void calls.push(call) } };
@@ -87,7 +87,7 @@ it('an event does not wait behind large answers', async () => {
   for (const id of [3, 5, 7])
     client.send(requestHead(id, '/s.S/Range'), data(id, framed(''), true));
   await client.settled();
-  // 65,535 bytes of the answers are here, and the window of the connection is empty.
+  // 65,535 bytes of the responses have arrived, which exhausts the connection window.
   calls[0]!.send(Buffer.from('event'));
   client.frames.length = 0;
 
@@ -132,7 +132,7 @@ it('a client that reads nothing is not sent more, and no bytes pile up', async (
   client.socket.pause();
   client.send(requestHead(1, '/s.S/Watch'));
 
-  // The kernel takes some megabytes; then it is quiet.
+  // Wait until the kernel's buffers of a few megabytes are full and sending stops.
   let before = -1;
   while (sent !== before || sent === 0) {
     before = sent;
@@ -256,7 +256,7 @@ it('what a callback throws ends its stream, and no other', async () => {
 
   const first = client.fieldsOf(await client.next('headers', 1));
   expect(first).toMatchObject({ 'grpc-status': '11', 'grpc-message': 'too far' });
-  // The client has not ended its side: it is told that nobody listens.
+  // The client has not half-closed, so the server resets the stream to stop further requests.
   expect(reasonOf(await client.next('reset', 1)).code).toBe(0);
   expect(client.fieldsOf(await client.next('headers', 3))).toMatchObject({ 'grpc-status': '13' });
   expect(server.errors).toEqual([new TypeError('a bug')]);

@@ -1,11 +1,11 @@
-// Unary calls, judged by Node's own HTTP/2 client.
+// Tests unary calls with Node's own HTTP/2 client.
 import { randomBytes } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { GrpcError, grpcStatus } from '../src/index.js';
 import { call, framed, nodeClient, startServer } from './support/server.js';
 
-/** `declaredLength` stands for the length that the compressed message tells. */
+/** Returns a gzipped gRPC message whose trailer declares `declaredLength` as the uncompressed size. */
 function framedGzip(message: Buffer, claimed = message.length): Buffer {
   const body = gzipSync(message);
   body.writeUInt32LE(claimed, body.length - 4);

@@ -1,7 +1,7 @@
-// Users, roles and the authentication switch of one API, in terms that both APIs share.
+// An interface for managing users, roles and authentication that both the v2 and v3 APIs implement.
 import type { Permissions } from '../auth.js';
 
-/** What a command changes. */
+/** A change to the accounts that a command requests. */
 export type Change =
   | { readonly kind: 'add user' | 'set password'; readonly user: string; readonly password: string }
   | { readonly kind: 'remove user'; readonly user: string }
@@ -21,22 +21,22 @@ export type PermissionChange = {
   readonly role: string;
   /** The keys as a v2 pattern; undefined when no pattern matches exactly those keys. */
   readonly pattern: string | undefined;
-  /** True grants, false revokes, undefined keeps what the role has. */
+  /** True grants the access, false revokes it, and undefined leaves it unchanged. */
   readonly read: boolean | undefined;
   readonly write: boolean | undefined;
 };
 
 export type Outcome = {
-  /** False also when the API was already in the wanted state. */
+  /** False if the change was skipped or the API was already in the requested state. */
   readonly changed: boolean;
-  /** Why the change, or a part of it, was not applied. */
+  /** The reason why the change, or part of it, was not applied. */
   readonly skipped?: string;
 };
 
-/** One entry of a role. */
+/** One permission of a role. */
 export type Grant = {
   readonly access: keyof Permissions;
-  /** As the etcdctl of its API prints the keys. */
+  /** The keys, formatted the way etcdctl prints them for this API. */
   readonly text: string;
   readonly pattern: string | undefined;
 };
@@ -48,9 +48,9 @@ export interface Accounts {
   isServed(): Promise<boolean>;
   /** Rejects unless the cluster has a quorum and the caller may manage accounts. */
   checkAccess(): Promise<void>;
-  /** Whether a request failed only because something is missing, or is already as wanted. */
+  /** Whether a request failed only because something does not exist or is already in the requested state. */
   isStateConflict(error: unknown): boolean;
-  /** Idempotent. */
+  /** Applying the same change again has no further effect. */
   apply(change: Change): Promise<Outcome>;
   isEnabled(): Promise<boolean>;
   users(): Promise<readonly string[]>;
@@ -61,7 +61,7 @@ export interface Accounts {
 }
 
 export const rootName = 'root';
-/** In v2, the role of requests without credentials. In v3, a name like any other. */
+/** In v2, the role that applies to requests without credentials. In v3, the name has no special meaning. */
 export const guestName = 'guest';
 
 export const changed: Outcome = { changed: true };
@@ -71,7 +71,7 @@ export function skipped(why: string): Outcome {
   return { changed: false, skipped: why };
 }
 
-/** Undefined when what was asked for does not exist. */
+/** Awaits `request`, and resolves to undefined if the requested user or role does not exist. */
 export async function unlessMissing<T>(api: Accounts, asked: Promise<T>): Promise<T | undefined> {
   try {
     return await asked;

@@ -1,5 +1,6 @@
-// Runs a command for users, roles or authentication on both APIs, each of which has accounts of its own. The API in
-// which the command is spelled is its "own": it comes first, and decides the output and the error texts.
+// Runs a user, role or auth command on both APIs, which have separate accounts. The API whose
+// syntax the command uses is the primary. It is changed first, and it determines the output and the
+// error messages.
 import type { Permissions } from '../auth.js';
 import type { EtcdClientOptions } from '../client.js';
 import { errorText } from '../command-line/error-text.js';
@@ -42,16 +43,17 @@ export class BothAccounts implements Disposable {
   }
 
   /**
-   * Runs `request`, which makes the change in the own API, and then makes it in the other. Resolves with undefined when
-   * only the other API had something to change, so a command that failed halfway can be retried.
+   * Runs `request`, which applies the change to the primary API, and then applies the change to the
+   * other API. Resolves to undefined if only the other API needed changing, so a command that
+   * failed halfway can be retried.
    */
   async change<T>(change: Change, request: () => Promise<T>): Promise<T | undefined> {
     const [own, other] = [this.#own, this.#other];
-    // No transaction spans both APIs. Checking first keeps a refusal from splitting them, but a fault between the
-    // requests or a concurrent command still can.
+    // No transaction spans both APIs. Checking access first prevents a rejection from making them
+    // diverge, but a fault between the two requests or a concurrent command still can.
     await own.checkAccess();
     const hasOther = await this.#checkOther();
-    // Read now: afterwards it takes credentials.
+    // Read the guest permissions now, because reading them requires credentials once auth is enabled.
     const hasGuest = change.kind === 'enable' && (own === this.#v2 || hasOther);
     const guest = hasGuest ? await this.#v2.guestPermissions() : undefined;
     const clash = hasOther ? await this.#nameClash(change) : undefined;
@@ -66,7 +68,7 @@ export class BothAccounts implements Disposable {
         throw failure(`${error.message}\n${state} ${retryAdvice}`, error);
       }
       if (!hasOther || !own.isStateConflict(error)) throw error;
-      // v2 refuses a request as a whole when one of its parts is redundant, and scripts know it that way.
+      // v2 rejects the whole request if any part of it is redundant, and scripts rely on that.
       if (own === this.#v2 && (await this.#v2.hasPartOf(change))) throw error;
       conflict = { error };
     }
@@ -100,7 +102,7 @@ export class BothAccounts implements Disposable {
     return union(await this.#read((api) => api.rolesOf(user)));
   }
 
-  /** The entries of the own API, then those that only the other has. */
+  /** Lists the role's permissions in the primary API, followed by those that only the other API has. */
   async permissionsOf(role: string): Promise<Permissions> {
     const [own, other] = await this.#read((api) => api.grantsOf(role));
     const isInOwn = ({ access, pattern }: Grant): boolean =>
@@ -113,7 +115,7 @@ export class BothAccounts implements Disposable {
     return { read: textsOf('read'), write: textsOf('write') };
   }
 
-  /** Warns when the other API's switch is not in the state of the own. */
+  /** Warns if the other API's auth status differs from `isEnabled`, the status in the primary API. */
   async compareSwitch(isEnabled: boolean): Promise<void> {
     const other = await this.#readOther((api) => api.isEnabled());
     if (other === undefined || other === isEnabled) return;
@@ -125,7 +127,7 @@ export class BothAccounts implements Disposable {
     this.#v3.close();
   }
 
-  /** False when the server lacks the other API. */
+  /** Checks access to the other API. Resolves to false if the server does not serve it. */
   async #checkOther(): Promise<boolean> {
     const [own, other] = [this.#own, this.#other];
     try {
@@ -138,7 +140,10 @@ export class BothAccounts implements Disposable {
     }
   }
 
-  /** A user whom only the other API has may be someone else, so `user add` must not replace that password. */
+  /**
+   * A user that exists only in the other API may be a different person, so `user add` must not
+   * replace that user's password.
+   */
   async #nameClash(change: Change): Promise<Outcome | undefined> {
     if (change.kind !== 'add user') return undefined;
     const { user } = change;
@@ -147,7 +152,10 @@ export class BothAccounts implements Disposable {
     return skipped(`it already has a user ${user}, whose password was not changed`);
   }
 
-  /** What is left to do after the own request. A v3 command changes one range, and others may share its v2 pattern. */
+  /**
+   * Returns the part of `change` that remains to be applied after the primary request. A v3 command
+   * changes one range, and other ranges may map to the same v2 pattern.
+   */
   async #remainderOf(change: Change): Promise<Change> {
     const isOfRange = change.kind === 'set permission' && this.#own === this.#v3;
     return isOfRange ? this.#v3.keepingHeld(change) : change;
@@ -179,7 +187,10 @@ export class BothAccounts implements Disposable {
     }
   }
 
-  /** What the own API and the other have. Rejects as the own does when it refuses, or when neither has the item. */
+  /**
+   * Runs `query` on both APIs. Rethrows the primary API's error if it rejects the request, or if
+   * neither API has the item.
+   */
   async #read<T>(
     ask: (api: Accounts) => Promise<readonly T[]>,
   ): Promise<readonly [own: readonly T[], other: readonly T[]]> {
@@ -209,7 +220,7 @@ export class BothAccounts implements Disposable {
   }
 }
 
-/** The etcdctl of either API prints its message, and exits with 1. */
+/** Both the v2 and the v3 etcdctl print this error's message and exit with 1. */
 function failure(message: string, cause: unknown): ClientError {
   return new ClientError('E_AUTH_REFUSED', message, { cause });
 }

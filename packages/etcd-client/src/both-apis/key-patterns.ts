@@ -1,20 +1,20 @@
-// Translates the keys of a permission: a range in v3, a pattern such as "/app/*" in v2.
+// Converts the keys of a permission between a v3 range and a v2 pattern such as "/app/*".
 import { bytesOf, textOf } from '../command-line/bytes.js';
 import { endOfPrefix } from '../v3/bytes.js';
 
-/** With one character for each byte. */
+/** Both fields are byte strings, with one character per byte. */
 export type KeyRange = { readonly key: string; readonly rangeEnd: string };
 
 export const openEnd = '\0';
 
 /**
- * Undefined for a range that is not a key or a prefix. Every v2 key begins with a slash, so one is added where it is
- * missing, as `etcdctl set` does.
+ * Returns undefined for a range that is neither a single key nor a prefix. Every v2 key starts with
+ * a slash, so a missing slash is added, as `etcdctl set` does.
  */
 export function patternOf({ key, rangeEnd }: KeyRange): string | undefined {
   if (rangeEnd === openEnd && (key === openEnd || key === '')) return '/*';
   const text = Buffer.from(key, 'latin1').toString();
-  // JSON cannot carry other bytes than UTF-8.
+  // JSON can only carry valid UTF-8.
   if (key === openEnd || bytesOf(text) !== key) return undefined;
   const path = text.startsWith('/') ? text : `/${text}`;
   if (rangeEnd === '') return path.endsWith('*') ? undefined : path;
@@ -27,7 +27,7 @@ export function rangeOfPattern(pattern: string): KeyRange {
   return { key, rangeEnd: endOfPrefix(key) };
 }
 
-/** As `role get` prints it in v3. */
+/** Formats a range the way the v3 `role get` prints it. */
 export function rangeText({ key, rangeEnd }: KeyRange): string {
   if (rangeEnd === '') return textOf(key);
   const prefix = key !== '' && endOfPrefix(key) === rangeEnd ? ` (prefix ${key})` : '';

@@ -1,4 +1,4 @@
-// What `auth enable` says about keys that still need no password.
+// The warnings that `auth enable` prints about keys that remain accessible without a password.
 import { failures } from '@corral/etcd3';
 import { shellWord } from '@corral/kit';
 import type { Permissions } from '../auth.js';
@@ -13,14 +13,17 @@ import { isUnserved, statusOf } from './served.js';
 
 type Api = Accounts['api'];
 
-/** The command line that runs etcdctl in one API, for suggested commands. */
+/** Returns the command prefix that runs etcdctl with the given API, for use in suggested commands. */
 export type Launcher = (api: Api) => string;
 
 export function launcherOf(etcdctl: string): Launcher {
   return (api) => `ETCDCTL_API=${api.slice(1)} ${etcdctl}`;
 }
 
-/** `corral etcdctl` names itself in this variable, since a bare `etcdctl` would not know the cluster. */
+/**
+ * `corral etcdctl` puts its own command line in this variable, because a bare `etcdctl` would not
+ * find the cluster.
+ */
 export const commandVariable = 'CORRAL_ETCDCTL_COMMAND';
 
 const plain = launcherOf('etcdctl');
@@ -32,7 +35,7 @@ export const gatewayWarning =
 const allKeys: Permissions = { read: ['/*'], write: ['/*'] };
 const noKeys: Permissions = { read: [], write: [] };
 
-/** What requests without credentials may do in v2 once authentication is enabled. */
+/** Returns the permissions that v2 requests without credentials have once authentication is enabled. */
 export async function guestPermissions(
   { auth }: EtcdClient,
   limits: CallOptions = {},
@@ -41,12 +44,15 @@ export async function guestPermissions(
     return (await auth.role(guestName, limits)).permissions;
   } catch (error) {
     if (statusOf(error) !== 404) throw error;
-    // Enabling creates the role.
+    // Enabling authentication creates the guest role with access to all keys.
     return (await auth.isEnabled(limits)) ? noKeys : allKeys;
   }
 }
 
-/** `disabledReason` authentication is off in v2, if it is. `guest` is undefined when that role cannot be read. */
+/**
+ * `disabledReason` says why authentication remains off in v2, if it does. `guest` is undefined if
+ * the guest role cannot be read.
+ */
 export function v2Warnings(
   why: string | undefined,
   guest: Permissions | undefined,
@@ -75,7 +81,7 @@ export function v2Warnings(
   ];
 }
 
-/** `disabledReason` authentication is off in v3, if it is. */
+/** `disabledReason` says why authentication remains off in v3, if it does. */
 export function v3Warnings(why: string | undefined, launcher?: Launcher): readonly string[] {
   if (why === undefined) return [];
   const members = 'Members can be changed through v3 without a password, as in etcd 3.4';
@@ -84,8 +90,8 @@ export function v3Warnings(why: string | undefined, launcher?: Launcher): readon
 }
 
 /**
- * The warnings for an `auth enable` in `api` alone. Call it before that command, which makes the roles of v2 unreadable
- * for these clients without credentials.
+ * Returns the warnings for an `auth enable` that affects only `api`. Call it before running that
+ * command, because afterwards these clients cannot read the v2 roles without credentials.
  */
 export async function openKeyWarnings(
   api: Api,
@@ -110,7 +116,10 @@ export async function openKeyWarnings(
   return warnings.flat();
 }
 
-/** An API that is not served, or asks for a user, has no open keys. */
+/**
+ * Warns that `api` could not be checked. An API that is not served or that requires a user has no
+ * unprotected keys, and needs no warning.
+ */
 function uncheckedWarnings(api: Api, error: unknown): readonly string[] {
   if (isUnserved(error) || statusOf(error) === 404) return [];
   if (isEtcd3Failure(error, failures.emptyUserName)) return [];

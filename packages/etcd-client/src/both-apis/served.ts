@@ -1,4 +1,4 @@
-// Finds out whether the cluster that a command uses also serves the other API.
+// Detects whether the cluster that a command targets also serves the other API.
 import { parseJson } from '../answers.js';
 import { EtcdSender } from '../client.js';
 import type { Attempt, EtcdClientOptions } from '../client.js';
@@ -8,8 +8,8 @@ import { Etcd3ApiError } from '../v3/errors.js';
 const unimplemented = 12;
 
 /**
- * Whether the server reports etcd 3 or later. Asked before a v3 call, because a client with a certificate speaks gRPC,
- * and cannot tell a server without gRPC from one that is down.
+ * Whether the server reports version 3 or later. This is checked before a v3 call, because a client
+ * with a certificate uses gRPC and cannot distinguish a server without gRPC from one that is down.
  */
 export async function reportsV3(options: EtcdClientOptions, signal: AbortSignal): Promise<boolean> {
   const sender = new EtcdSender({ ...options, rounds: 1 });
@@ -31,7 +31,7 @@ export function isUnserved(error: unknown): boolean {
   return attempts.some(({ lacksApi }) => lacksApi === true);
 }
 
-/** The HTTP status with which the v2 API refused a request. */
+/** Returns the HTTP status with which the v2 API rejected a request. */
 export function statusOf(error: unknown): unknown {
   return error instanceof ClientError ? error.details['status'] : undefined;
 }

@@ -1,4 +1,4 @@
-// The accounts of the v2 API.
+// Implements `Accounts` for the v2 API.
 import type { Permissions } from '../auth.js';
 import type { CallOptions, EtcdClientOptions } from '../client.js';
 import { isEtcdError } from '../errors.js';
@@ -32,7 +32,7 @@ export class V2Accounts implements Accounts {
   }
 
   async checkAccess(): Promise<void> {
-    // A member serves accounts from its own copy, which is current after a quorum read.
+    // A member serves accounts from its local store, which is up to date after a quorum read.
     await this.#client.keys
       .get('/_quorum', { ...this.#limits, quorum: true })
       .catch((error: unknown) => {
@@ -102,7 +102,7 @@ export class V2Accounts implements Accounts {
     );
   }
 
-  /** Whether some of the roles or kinds of access in a change are granted, and others are not. */
+  /** Whether some, but not all, of the roles or access types in `change` are already granted. */
   async hasPartOf(change: Change): Promise<boolean> {
     let held: readonly boolean[] = [];
     if ('roles' in change) {
@@ -146,7 +146,10 @@ export class V2Accounts implements Accounts {
     return missing === undefined ? outcome : { ...outcome, skipped: `it has no role ${missing}` };
   }
 
-  /** In v3, users lose a deleted role. In v2 they would get it back with the next role of that name. */
+  /**
+   * Revokes the role from all users before deleting it. v3 does this itself, but v2 users would
+   * regain the role as soon as one with the same name is created.
+   */
   async #removeRole(role: string): Promise<Outcome> {
     const { auth } = this.#client;
     for (const { name, roles } of await auth.users(this.#limits)) {
@@ -181,7 +184,7 @@ export class V2Accounts implements Accounts {
   }
 }
 
-/** A name is the last segment of a URL path. */
+/** v2 puts a user or role name in the last segment of the URL path. */
 function fitsInPath(name: string): boolean {
   return !name.includes('/') && name !== '.' && name !== '..';
 }

@@ -1,4 +1,4 @@
-// The accounts of the v3 API.
+// Implements `Accounts` for the v3 API.
 import { failures } from '@corral/etcd3';
 import type { CallOptions, EtcdClientOptions } from '../client.js';
 import { Etcd3Caller } from '../v3/caller.js';
@@ -20,7 +20,7 @@ const stateConflicts = [
   failures.rootUserMissing,
 ];
 
-/** Enables authentication, and first gives the user root the role root if that is missing. */
+/** Enables authentication. If the user root lacks the role root, grants it first. */
 export async function enableAuth(caller: Etcd3Caller, limits: CallOptions): Promise<void> {
   try {
     await caller.call('authEnable', {}, limits);
@@ -36,7 +36,7 @@ export async function enableAuth(caller: Etcd3Caller, limits: CallOptions): Prom
 
 export class V3Accounts implements Accounts {
   readonly api = 'v3';
-  /** The server has the v3 API, but not the JSON gateway through which this client reaches it. */
+  /** True if the server has the v3 API but not the JSON gateway that this client uses to reach it. */
   lacksGateway = false;
   readonly #options: EtcdClientOptions;
   readonly #caller: Etcd3Caller;
@@ -69,10 +69,11 @@ export class V3Accounts implements Accounts {
     switch (change.kind) {
       case 'add user':
       case 'set password': {
-        // v2 has refused it, and v3 would accept it.
+        // v2 has already rejected the empty password, which v3 would accept.
         if (change.password === '') return unchanged;
         const request = { name: change.user, password: change.password };
-        // In v2, adding a user who exists changes the password. v3 follows for a user whom both have.
+        // In v2, adding an existing user changes the password. Do the same in v3 for a user that
+        // exists in both APIs.
         const exists = (await this.users()).includes(change.user);
         if (exists) await caller.call('userChangePassword', request, limits);
         else if (change.kind === 'set password') return skipped(`it has no user ${change.user}`);
@@ -108,7 +109,8 @@ export class V3Accounts implements Accounts {
     } catch (error) {
       if (!isUnserved(error)) throw error;
     }
-    // etcd 3.4 has no such call, and tells by how it refuses a login without a name.
+    // etcd 3.4 has no AuthStatus call. The error that it returns for a login with an empty name
+    // reveals the status.
     try {
       await this.#caller.call('authenticate', {}, this.#limits);
     } catch (error) {
@@ -139,7 +141,7 @@ export class V3Accounts implements Accounts {
     );
   }
 
-  /** `change` without revoking an access that a range with the same pattern still gives. */
+  /** Returns `change` without any revocation of an access that another range with the same pattern still grants. */
   async keepingHeld(change: PermissionChange): Promise<PermissionChange> {
     const grants = (await unlessMissing(this, this.grantsOf(change.role))) ?? [];
     const wanted = (access: Grant['access']): boolean | undefined => {
@@ -160,7 +162,7 @@ export class V3Accounts implements Accounts {
     if (held === undefined) return isGrant ? skipped(`it has no user ${user}`) : unchanged;
     let outcome = unchanged;
     for (const role of roles.filter((one) => held.includes(one) !== isGrant)) {
-      // In v2 the user root keeps the role root, and that role exists from the start.
+      // As in v2, the user root always keeps the role root, and that role needs no `role add`.
       if (!isGrant && user === rootName && role === rootName) continue;
       if (isGrant && role === rootName) await this.apply({ kind: 'add role', role });
       const attempt = await this.#attempt(
@@ -182,7 +184,8 @@ export class V3Accounts implements Accounts {
     const isGrant = wanted.read === true || wanted.write === true;
     if (found === undefined) return isGrant ? skipped(`it has no role ${role}`) : unchanged;
     const exact = rangeOfPattern(pattern);
-    // "app/" and "/app/" have the same pattern. A revoke has to close both, but a grant must not widen the other.
+    // "app/" and "/app/" map to the same pattern. A revoke must cover both ranges, but a grant must
+    // not widen the other one.
     const held = found.perm.filter((one) =>
       isGrant
         ? one.key === exact.key && one.rangeEnd === exact.rangeEnd

@@ -1,4 +1,5 @@
-// Words of a command line as messages have them, with one character for each byte, and back.
+// Converts between command-line text and the byte strings (one character per byte) that v3 messages
+// use.
 import { rawText, rawTextBytes } from '@corral/kit';
 
 export function bytesOf(word: string): string {

@@ -1,9 +1,12 @@
-// Both etcdctls find a cluster by the SRV records of a domain, and read "user:password" alike.
+// Connection helpers shared by the v2 and v3 etcdctl: SRV discovery and the parsing of "user:password".
 import { resolveSrv } from 'node:dns/promises';
 import { bracketed, errorMessage, systemErrorCode } from '@corral/kit';
 import type { Io } from './io.js';
 
-/** By SRV records; `service` is the end of their names. Rejects when the DNS has no answer. */
+/**
+ * Looks up client URLs in the SRV records of `domain`. `service` is an optional suffix of the SRV
+ * service name. Rejects if both lookups (TLS and plain) fail.
+ */
 export async function discover(
   domain: string,
   resolve: NonNullable<Io['resolveSrv']> = resolveSrv,
@@ -31,7 +34,10 @@ export async function discover(
   return endpoints;
 }
 
-/** The password is what follows the first colon; undefined without one: it is to be asked for. */
+/**
+ * Splits "user:password" at the first colon. Without a colon the password is undefined, and the
+ * caller prompts for it.
+ */
 export function splitUser(text: string): {
   readonly user: string;
   readonly password: string | undefined;

@@ -1,9 +1,9 @@
-// How a failed call is reported on the command line.
+// Formats a failed call for the command line.
 import { errorMessage } from '@corral/kit';
 import type { Attempt } from '../client.js';
 import { ClientError } from '../errors.js';
 
-/** In a line: the words of the server where it has any. */
+/** Returns a one-line error message, which is the server's own message if there is one. */
 export function errorText(error: unknown): string {
   if (!(error instanceof ClientError)) return errorMessage(error);
   const { message } = error.details;
@@ -15,7 +15,10 @@ export function errorText(error: unknown): string {
   return said === undefined ? 'context deadline exceeded' : wordsOf(said);
 }
 
-/** Why each endpoint took nothing, unless `errorText` says that of all; the original keeps it to itself. */
+/**
+ * Lists why each endpoint did not accept the request, or nothing if `errorText` already gives the
+ * reason for all of them. The original etcdctl does not print these reasons.
+ */
 export function reasonsOf(error: unknown): readonly string[] {
   const reasons = attemptsOf(error).map(({ endpoint, cause }) => {
     return { endpoint, why: wordsOf(errorMessage(cause)) };
@@ -30,7 +33,7 @@ function attemptsOf(error: unknown): readonly Attempt[] {
   return (error.details['attempts'] ?? []) as readonly Attempt[];
 }
 
-/** A status and the gateway's JSON become the message in it. */
+/** Extracts the message from a status line with the gateway's JSON error. Other text is returned unchanged. */
 function wordsOf(said: string): string {
   return /"message":"((?:[^"\\]|\\.)*)"/.exec(said)?.[1] ?? said;
 }

@@ -1,37 +1,41 @@
-// The ways in and out of both etcdctls. Text is raw text, in which bytes that are no UTF-8 are kept.
+// The I/O interface of the v2 and v3 etcdctl. All strings are raw text, which preserves bytes that
+// are not valid UTF-8.
 
-/** For a value, a line or a transaction on standard input. etcd accepts requests of 1.5 MiB by default. */
+/**
+ * Size limit for a value, line or transaction on standard input. By default, etcd accepts requests
+ * of up to 1.5 MiB.
+ */
 export const inputBytesMax = 32 * 1024 * 1024;
 
 export type Io = {
   readonly stdout: (text: string | Uint8Array) => void;
   readonly stderr: (text: string) => void;
-  /** All of standard input; a person ends it with Ctrl-D. */
+  /** Reads all of standard input. On a terminal, Ctrl-D ends the input. */
   readonly readInput: () => Promise<string>;
-  /** The next line of standard input without its end, or what is left of it. */
+  /** Reads the next line of standard input without its newline, or the remaining input if no newline follows. */
   readonly readLine: () => Promise<string>;
-  /** Lines of standard input as they come, without their ends; what lacks one is no line. */
+  /** Yields the lines of standard input as they arrive, without newlines. An unterminated last line is dropped. */
   readonly readLines: () => AsyncIterable<string>;
-  /** Shows a prompt and gives a line of input that is not shown, without blanks around it. */
+  /** Shows a prompt, reads a line without echoing it, and trims surrounding whitespace. */
   readonly readPassword: (prompt: string) => Promise<string>;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** ETCDCTL_API is unset, so a command may use both APIs. */
+  /** True if ETCDCTL_API is unset, so a command may use both APIs. */
   readonly isFree?: boolean;
-  /** SRV records of a name; default the system's DNS. */
+  /** Resolves the SRV records of a name. Defaults to the system's DNS resolver. */
   readonly resolveSrv?: (
     name: string,
   ) => Promise<readonly { readonly name: string; readonly port: number }[]>;
   readonly signal: AbortSignal;
   /**
-   * Resolves with the exit code, or with minus the number of the signal that ended it; rejects when the program cannot
-   * be started.
+   * Runs a program and resolves to its exit code, or to the negated number of the signal that
+   * killed it. Rejects if the program cannot be started.
    */
   readonly runProgram: (words: readonly string[], options: ProgramOptions) => Promise<number>;
 };
 
 export type ProgramOptions = {
-  /** Besides our own environment. */
+  /** Environment variables to set in addition to the inherited ones. */
   readonly variables?: Readonly<Record<string, string>>;
-  /** Our end does not wait for its end. */
+  /** If true, this process may exit without waiting for the program. */
   readonly background?: boolean;
 };

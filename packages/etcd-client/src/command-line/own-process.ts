@@ -1,4 +1,4 @@
-// The process of a command: its output, the programs that it runs, and the words it was given.
+// Connects a command to the current process: its output streams, its child programs and its arguments.
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { dirname } from 'node:path';
@@ -7,7 +7,10 @@ import type { Io, ProgramOptions } from './io.js';
 import { foundProgram } from './store-program.js';
 
 export type OwnProcess = Pick<Io, 'stdout' | 'stderr' | 'runProgram'> & {
-  /** Undefined where the command line is not what it was, which has been said; `advice` says what to do. */
+  /**
+   * Returns the command-line arguments. If they cannot be recovered exactly, prints an error
+   * followed by `advice` and returns undefined.
+   */
   readonly givenWords: (how: string) => readonly string[] | undefined;
 };
 
@@ -22,7 +25,7 @@ export function ownProcess({
     stderr,
     runProgram(words, options) {
       const [name = '', ...rest] = words;
-      // In the image of the store, what was started lies elsewhere than the programs.
+      // In the store's image, the entry script is not in the same directory as the programs.
       const found = foundProgram(name, dirname(started), import.meta.dirname);
       return runProgram([...found, ...rest], env, options);
     },
@@ -42,7 +45,8 @@ function runProgram(
   env: NodeJS.ProcessEnv,
   { variables = {}, background = false }: ProgramOptions,
 ): Promise<number> {
-  // Like words, variables may have bytes that Node does not pass on: then "env" sets them.
+  // Like arguments, variables may contain bytes that Node cannot pass to a child, so set those
+  // through `env`.
   const raw = Object.entries(variables).filter(([, value]) => hasRawBytes(value));
   const setting = raw.length === 0 ? [] : ['env', ...raw.map((one) => one.join('='))];
   const [program = '', ...more] = startableWords([...setting, ...words]);
@@ -59,7 +63,7 @@ function runProgram(
   });
 }
 
-/** Ends the process as if it had not heard of the signal: who started it sees by which one it ended. */
+/** Terminates the process with the signal's default action, so that the parent sees which signal ended it. */
 export function endBy(signal: NodeJS.Signals): void {
   process.removeAllListeners(signal);
   process.kill(process.pid, signal);

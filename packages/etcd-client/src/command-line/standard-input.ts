@@ -1,5 +1,5 @@
-// Standard input, a pipe or a terminal: one reader for all that a command asks for, so that nothing is lost which was
-// typed ahead. A terminal lets people correct what they type.
+// Reads standard input, which is a pipe or a terminal. All of a command's reads share one reader,
+// so no input that was typed ahead is lost. A terminal keeps its line editing.
 import { spawnSync } from 'node:child_process';
 import { describeLimit, rawText } from '@corral/kit';
 import { inputBytesMax } from './io.js';
@@ -7,11 +7,11 @@ import { endBy } from './own-process.js';
 
 export class StandardInput {
   #chunks: AsyncIterator<Buffer> | undefined;
-  /** Input that has come and was not asked for yet, with one character for each byte. */
+  /** Input that has arrived but was not consumed yet, with one character per byte. */
   #rest = '';
   #isHidden = false;
 
-  /** All that is left; from a terminal up to Ctrl-D. */
+  /** Reads all remaining input. On a terminal, Ctrl-D ends the input. */
   async whole(): Promise<string> {
     const chunks: Buffer[] = [Buffer.from(this.#rest, 'latin1')];
     let size = this.#rest.length;
@@ -24,18 +24,21 @@ export class StandardInput {
     return rawText(Buffer.concat(chunks));
   }
 
-  /** As they come, with one character for each byte; the end of a line is none of it, and what lacks one is no line. */
+  /**
+   * Yields lines as they arrive, with one character per byte and without newlines. An unterminated
+   * last line is dropped.
+   */
   async *lines(): AsyncGenerator<string, void, undefined> {
     while (await this.#hasLine()) yield this.#takeLine();
   }
 
-  /** The next line without its end, or what is left. */
+  /** Reads the next line without its newline, or the remaining input if no newline follows. */
   async line(): Promise<string> {
     await this.#hasLine();
     return rawText(Buffer.from(this.#takeLine(), 'latin1'));
   }
 
-  /** A line that the terminal does not show, without blanks around it. */
+  /** Reads a line without echoing it, and trims surrounding whitespace. */
   async password(prompt: string): Promise<string> {
     this.#hide(true);
     process.stdout.write(prompt);
@@ -47,7 +50,7 @@ export class StandardInput {
     }
   }
 
-  /** Somebody may still type into it, and that would keep the process. */
+  /** Releases standard input, which would keep the process alive as long as more input can arrive. */
   close(): void {
     if (this.#chunks !== undefined) process.stdin.destroy();
   }
@@ -72,7 +75,10 @@ export class StandardInput {
     return line;
   }
 
-  /** Nothing else ends a process that waits for a person. */
+  /**
+   * Reads the next chunk. Handles termination signals meanwhile, because nothing else would end a
+   * process that is waiting for user input.
+   */
   async #next(): Promise<Buffer | undefined> {
     const end = (signal: NodeJS.Signals): void => {
       if (this.#isHidden) process.stdout.write('\n');

@@ -1,20 +1,22 @@
-// The store's program does what needs the files of a member: only the store knows those, and it depends on this
-// package. So it is found by its name.
+// Locates the store's executable, which runs the commands that need a member's data files. Only the
+// store knows their format, and it depends on this package, so it is found by name and not
+// imported.
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 
 export const storeProgram = 'etcd2';
 
-/** `task` is what it was to do: "back up". */
+/** Formats the error for a store executable that cannot be started. `task` is a verb phrase such as "back up". */
 export function notStarted(task: string, error: unknown): string {
   const why = `this requires the program ${storeProgram}, which cannot be started: ${errorMessage(error)}`;
   return `cannot ${task}: ${why}. Put ${storeProgram} on PATH`;
 }
 
 /**
- * The words that start a program of ours: a command in one of `dirs`, or the file that the package and images
- * have in its place. Others, and ours where it is installed elsewhere, are looked for on PATH.
+ * Returns the command that starts the program `name`. The store's executable is searched in `dirs`,
+ * either under its name or as the `.mjs` file that the npm package and the images contain. Other
+ * programs, and a store installed elsewhere, are left to the PATH lookup.
  */
 export function foundProgram(
   name: string,

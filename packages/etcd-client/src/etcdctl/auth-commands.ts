@@ -1,5 +1,5 @@
-// Commands on auth: the switch, users and roles. Every failure ends with 1 and the words of the
-// server alone. (etcdctl 2.3, and its real output)
+// The `auth`, `user` and `role` commands. Every failure prints only the server's message and exits
+// with 1. Follows etcdctl 2.3 and its recorded output.
 import { ClientError } from '../errors.js';
 import type { Permissions } from '../auth.js';
 import type { Change } from '../both-apis/accounts.js';
@@ -9,7 +9,7 @@ import { EtcdctlExit, otherApiOptions, refuseWords, serverWords } from './contex
 import type { CommandContext } from './context.js';
 import { splitUser } from '../command-line/connection.js';
 
-/** `both` is there while no API is chosen. */
+/** `both` is set when ETCDCTL_API does not select an API. */
 type AuthContext = CommandContext & { readonly both: BothAccounts | undefined };
 
 export async function runAuth(given: CommandContext): Promise<number> {
@@ -35,7 +35,7 @@ async function openBoth(context: CommandContext): Promise<BothAccounts> {
   return new BothAccounts('v2', otherApiOptions(context), context);
 }
 
-/** `request` makes the change in the v2 API. */
+/** Runs `request`, which applies the change to the v2 API, and also applies it to v3 if both APIs are in use. */
 function apply({ both }: AuthContext, change: Change, request: () => Promise<void>): Promise<void> {
   return both === undefined ? request() : both.change(change, request);
 }
@@ -83,7 +83,7 @@ async function runUser(context: AuthContext, command: string): Promise<void> {
     }
     case 'get': {
       const roles = (await both?.rolesOf(name)) ?? (await auth.user(name, limits())).roles;
-      // As many blanks as roles: a slip of etcdctl that scripts have seen ever since.
+      // Print one extra space per role. This is a bug in etcdctl that scripts have come to expect.
       stdout(`User: ${name}\nRoles: ${' '.repeat(roles.length)}${roles.join(' ')}\n`);
       return;
     }
@@ -166,7 +166,10 @@ function renderRole(name: string, { read, write }: Permissions): string {
   return `Role: ${name}\nKV Read:\n${lines(read)}KV Write:\n${lines(write)}`;
 }
 
-/** Of a list with commas too, as the guide of 2.3 shows it; etcdctl takes "a,b" for one role. */
+/**
+ * Also accepts a comma-separated list, as the 2.3 guide shows it. The original etcdctl treats "a,b"
+ * as one role.
+ */
 function wantedRoles({ parsed }: CommandContext): readonly string[] {
   const given = parsed.flags.get('roles') ?? [];
   const roles = given.flatMap((one) => one.split(',')).filter((role) => role !== '');

@@ -1,18 +1,18 @@
-// Every command of etcdctl, its words and its flags: one table, from which the command line is read
-// and the help texts are made. Names and texts are those of etcdctl. (etcd 2.3 documentation and
-// `etcdctl help`)
+// All etcdctl commands with their arguments and flags. Both the parser and the help output use this
+// table. The names and texts match the original etcdctl (etcd 2.3 documentation and
+// `etcdctl help`).
 
 export type Flag = {
-  /** The name in full first; the others are short forms of it. */
+  /** The full name, followed by its short forms. */
   readonly names: readonly string[];
-  /** A flag without one is a boolean. `text` is what help calls it ("value"). */
+  /** Absent for a boolean flag. `text` is the placeholder that help shows, such as "value". */
   readonly value?: { readonly text: string; readonly fallback?: string; readonly many?: true };
   readonly usage: string;
 };
 
 export type Command = {
   readonly usage: string;
-  /** Its words, as help shows them. */
+  /** The positional arguments, as help shows them. */
   readonly words: string;
   readonly description?: string;
   readonly flags?: readonly Flag[];
@@ -72,7 +72,7 @@ export const globalFlags: readonly Flag[] = [
   flag(['version', 'v'], 'print the version'),
 ];
 
-/** Groups of commands: a first word that does nothing alone. */
+/** Command groups, which only work with a subcommand. */
 export const groups: Readonly<Record<string, string>> = {
   member: 'member add, remove and list subcommands',
   user: 'user add, grant and revoke subcommands',
@@ -80,7 +80,7 @@ export const groups: Readonly<Record<string, string>> = {
   auth: 'overall auth controls',
 };
 
-/** In the order of help. */
+/** The commands, in the order in which help lists them. */
 export const commands: Readonly<Record<string, Command>> = {
   backup: {
     usage: 'backup an etcd directory',

@@ -1,4 +1,4 @@
-// What the commands of etcdctl are given, and how they end.
+// The context that etcdctl commands receive, and the error with which they exit.
 import { CodedError } from '@corral/kit';
 import type { ClientError } from '../errors.js';
 import type { EtcdClient } from '../etcd-client.js';
@@ -9,27 +9,30 @@ import type { Parsed } from './flags.js';
 
 export type CommandContext = Io & {
   readonly client: EtcdClient;
-  /** How members are dialled directly. */
+  /** Options for connecting to members directly. */
   readonly connection: ConnectionOptions;
   readonly parsed: Parsed;
   readonly form: string;
-  /** --total-timeout. */
+  /** The value of --total-timeout. */
   readonly timeoutMs: number;
-  /** What is left of --total-timeout, which begins with the first call. Not for watches. */
+  /**
+   * Returns call options with the remainder of --total-timeout, which starts at the first call.
+   * Watches must not use them.
+   */
   readonly limits: () => CallOptions;
-  /** Prints with --debug. */
+  /** Prints `text` if --debug is set. */
   readonly trace: (text: string) => void;
-  /** Learns the members' own addresses, unless --no-sync. */
+  /** Switches to the client URLs that the members advertise, unless --no-sync is set. */
   readonly sync: () => Promise<void>;
 };
 
-/** For a client of the v3 API that reaches the same members as the same user. */
+/** Returns options for a v3 client that connects to the same members as the same user. */
 export function otherApiOptions(context: CommandContext): EtcdClientOptions {
   const { client, connection, timeoutMs } = context;
   return { ...connection, endpoints: client.endpoints, timeoutMs };
 }
 
-/** A message and its exit code; `text` is printed as it stands. */
+/** Ends the command with `exitCode`. `text` is printed verbatim. */
 export class EtcdctlExit extends CodedError<'E_ETCDCTL_EXIT'> {
   readonly exitCode: number;
 
@@ -43,7 +46,7 @@ export function refuseWords({ words }: Parsed): void {
   if (words.length > 0) throw new EtcdctlExit(1, 'No arguments accepted\n');
 }
 
-/** The words of the server alone, as commands on members and auth end with them. */
+/** Returns only the server's message, which is what the member and auth commands print on failure. */
 export function serverWords({ details, message }: ClientError): string {
   const reason = details['message'];
   return `${typeof reason === 'string' ? reason : message}\n`;

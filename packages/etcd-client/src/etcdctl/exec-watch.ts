@@ -1,5 +1,5 @@
-// exec-watch: a program for every change of a key. It runs for ever and does not wait for what it
-// has started. (etcdctl 2.3, `exec-watch --help`)
+// The `exec-watch` command, which starts a program for every change to a key. It runs until
+// interrupted and does not wait for the programs (etcdctl 2.3, `exec-watch --help`).
 import { posix } from 'node:path';
 import type { KeyResponse } from '../answers.js';
 import { errorMessage } from '@corral/kit';
@@ -8,8 +8,9 @@ import { EtcdctlExit } from './context.js';
 import type { CommandContext } from './context.js';
 
 /**
- * Ends with the signal (exit code 0), with the watch's error, or when the program cannot be started
- * (1). --after-index N begins with N + 1, as `watch` does; etcdctl 2.3 began one later (#5741).
+ * Runs until the signal aborts (exit code 0), the watch fails, or the program cannot be started
+ * (exit code 1). With `--after-index N` it starts at N + 1, as `watch` does. etcdctl 2.3 started
+ * one index later (#5741).
  */
 export async function runExecWatch(context: CommandContext): Promise<number> {
   const { parsed, client, signal } = context;
@@ -46,7 +47,7 @@ export async function runExecWatch(context: CommandContext): Promise<number> {
   return 0;
 }
 
-/** What the program finds in its environment. */
+/** Returns the environment variables that describe the event to the program. */
 function describe({ action, node }: KeyResponse): Readonly<Record<string, string>> {
   return {
     ETCD_WATCH_ACTION: action,

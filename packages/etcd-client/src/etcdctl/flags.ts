@@ -1,13 +1,14 @@
-// The command line of etcdctl: global flags, a command (perhaps of two words), its flags, its words.
-// One or two dashes, "--f v" or "--f=v", booleans without a value or with "=false". A command's
-// flags may also stand behind its words ("set /a 1 --ttl 60"); "--" ends them. (etcdctl 2.3, README)
+// Parses the v2 etcdctl command line: global flags, a command of one or two words, and the
+// command's flags and arguments. A flag takes one or two dashes, and its value as "--f v" or
+// "--f=v". A boolean flag takes no value, or "=false". A command's flags may also follow its
+// arguments ("set /a 1 --ttl 60"), and "--" ends them (etcdctl 2.3, README).
 import { CodedError, parseGoBoolean } from '@corral/kit';
 import { commands, globalFlags, groups } from './command-table.js';
 import type { Flag } from './command-table.js';
 
 export class EtcdctlUsageError extends CodedError<'E_ETCDCTL_USAGE'> {}
 
-/** By the full name; a flag that may be given more than once has a value for each. */
+/** Flag values by full flag name. A repeatable flag has one value for each occurrence. */
 export type FlagValues = ReadonlyMap<string, readonly string[]>;
 
 export type Parsed = {
@@ -23,7 +24,10 @@ const credentialsOfV3: readonly Flag[] = ['user', 'password'].map((name) => {
   return { names: [name], value: { text: 'value' }, usage: '' };
 });
 
-/** Throws EtcdctlUsageError with what to print. `mayUseBothApis`: no API is chosen, so v3's flags for credentials work too. */
+/**
+ * Throws an `EtcdctlUsageError` with the message to print. With `mayUseBothApis`, the v3 credential
+ * flags are accepted too.
+ */
 export function parseCommandLine(words: readonly string[], isFree = false): Parsed {
   const head = readFlags(words, [...globalFlags, ...(isFree ? credentialsOfV3 : [])], undefined);
   let [command = '', ...rest] = head.rest;
@@ -39,14 +43,14 @@ export function parseCommandLine(words: readonly string[], isFree = false): Pars
   const known = commands[command];
   if (known === undefined) return { global: head.flags, command, flags: new Map(), words: rest };
   const flags = [...(known.flags ?? []), help];
-  // What follows the key of exec-watch is somebody else's command line.
+  // Everything after the key of exec-watch is the command line of the program to run.
   const tail = readFlags(rest, flags, command, ':', command === 'exec-watch' ? 1 : Infinity);
   return { global: head.flags, command, flags: tail.flags, words: tail.rest };
 }
 
 /**
- * With `command` its flags, also between the first `positionalsMax` words; without one the flags before
- * the command.
+ * Reads the flags of `command`, which may be mixed with its first `positionalsMax` arguments.
+ * Without `command`, reads the global flags that precede it.
  */
 function readFlags(
   words: readonly string[],
@@ -64,7 +68,7 @@ function readFlags(
     const match = /^--?([^-=][^=]*)(?:=([^]*))?$/.exec(word);
     const [, name = '', inline] = match ?? [];
     const flag = known.find((one) => one.names.includes(name));
-    // Behind the first word an unknown flag is a word, as in etcdctl.
+    // As in etcdctl, an unknown flag after the first argument counts as an argument.
     if (match === null || (flag === undefined && rest.length > 0)) {
       if (command === undefined) return { flags, rest: words.slice(i) };
       rest.push(word);
@@ -92,7 +96,7 @@ function readFlags(
   return { flags, rest };
 }
 
-/** A number as a flag's value; `fallback` when it is not given. */
+/** Reads a flag as a non-negative integer, or returns `fallback` if the flag is absent. */
 export function readNumber(parsed: Parsed, flag: string, fallback = 0): number {
   const text = parsed.flags.get(flag)?.[0];
   if (text === undefined) return fallback;
@@ -101,7 +105,7 @@ export function readNumber(parsed: Parsed, flag: string, fallback = 0): number {
   throw usage(message, parsed.command, ':');
 }
 
-/** Milliseconds of a Go duration ("1m30s", "500ms"). */
+/** Reads a global flag as a Go duration ("1m30s", "500ms") and returns it in milliseconds. */
 export function readDuration(parsed: Parsed, flag: string, fallbackMs: number): number {
   const text = parsed.global.get(flag)?.[0];
   if (text === undefined) return fallbackMs;

@@ -1,11 +1,11 @@
-// The help texts, made from the table of commands in the layout of etcdctl.
+// Generates the help texts from the command table, in etcdctl's layout.
 import { helpColumns } from '@corral/kit';
 import { commands, globalFlags, groups } from './command-table.js';
 import type { Command, Flag } from './command-table.js';
 
 export const version = '2.3.8';
 
-/** `etcdctl --help`. */
+/** The output of `etcdctl --help`. */
 export function globalHelp(): string {
   const seen = new Set<string>();
   const rows = Object.entries(commands).flatMap(([name, { usage }]): [string, string][] => {
@@ -23,7 +23,7 @@ export function globalHelp(): string {
   );
 }
 
-/** `etcdctl COMMAND --help`; of a group when `name` is one; undefined when there is no such command. */
+/** The output of `etcdctl COMMAND --help` for a command or a group. Returns undefined if `name` is neither. */
 export function commandHelp(name: string): string | undefined {
   const group = groups[name];
   if (group !== undefined) return groupHelp(name, group);

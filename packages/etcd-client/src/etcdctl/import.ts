@@ -1,7 +1,7 @@
-// import: copies the keys of an etcd 0.4 snapshot (the JSON of its store) into a cluster. Hidden
-// directories only when named; a short time to live is made longer, so that what is imported lives
-// until its owner renews it; empty directories are left out. (etcd 2.3 documentation,
-// 04_to_2_snapshot_migration.md)
+// The `import` command, which copies the keys of an etcd 0.4 snapshot (its store as JSON) into a
+// cluster. Hidden directories are imported only if they are named, and empty directories are
+// skipped. Short TTLs are extended so that a key survives until its owner renews it (etcd 2.3
+// documentation, 04_to_2_snapshot_migration.md).
 import { TooLargeError, decodeText, errorMessage, readLimited, systemClock } from '@corral/kit';
 import { parseJson } from '../answers.js';
 import { readNumber } from './flags.js';
@@ -10,15 +10,14 @@ import type { CommandContext } from './context.js';
 
 type SavedNode = {
   readonly value: string;
-  /** Milliseconds since the epoch; undefined = for ever. */
+  /** Milliseconds since the epoch, or undefined if the node never expires. */
   readonly expiresAtMs: number | undefined;
-  /** By name; undefined for a key. */
+  /** The children of a directory by name, or undefined for a key. */
   readonly children: ReadonlyMap<string, SavedNode> | undefined;
 };
 
 type SavedKey = { readonly key: string; readonly value: string; readonly ttl: number | undefined };
 
-/** Seconds. */
 const ttlMin = 300;
 const snapshotBytesMax = 256 * 1024 * 1024;
 
@@ -76,7 +75,7 @@ function parseNode(json: object): SavedNode {
   const at = typeof expires === 'string' ? Date.parse(expires) : Number.NaN;
   return {
     value: typeof value === 'string' ? value : '',
-    // Year 1 is Go's zero time: no expiry.
+    // Go's zero time (year 1) means that the node never expires.
     expiresAtMs: at > 0 ? at : undefined,
     children:
       typeof children === 'object' && children !== null
@@ -90,7 +89,7 @@ function parseChild(json: unknown): SavedNode {
   throw refused('cannot recover the snapshot file: one of its nodes is not a JSON object');
 }
 
-/** The node at a path, hidden ones too. */
+/** Finds the node at `path`, even if it is hidden. */
 function find(root: SavedNode, path: string): SavedNode | undefined {
   let node: SavedNode | undefined = root;
   for (const name of path.split('/').filter((part) => part !== '')) {
@@ -99,7 +98,7 @@ function find(root: SavedNode, path: string): SavedNode | undefined {
   return node;
 }
 
-/** Keys at and below a node in order of their names, without hidden ones below it. */
+/** Yields the keys at and below `node`, sorted by name. Hidden descendants are skipped. */
 function* keysBelow(
   node: SavedNode,
   path: string,

@@ -1,4 +1,4 @@
-// Commands on keys.
+// The v2 commands that read, write and watch keys.
 import { posix } from 'node:path';
 import type { KeyResponse } from '../answers.js';
 import { errorText } from '../command-line/error-text.js';
@@ -84,14 +84,17 @@ function isForBothApis({ isFree, form, parsed }: CommandContext): boolean {
   return isFree === true && form === 'simple' && parsed.words[0] !== '';
 }
 
-/** A key that v2 lacks, or does not show to this user, may be one of v3. */
+/**
+ * A key that does not exist in v2, or that this user may not read there, may exist in v3. Resolves
+ * to true if it was printed from v3.
+ */
 async function isPrintedFromV3(context: CommandContext, error: unknown): Promise<boolean> {
   if (!isForBothApis(context) || !(error instanceof EtcdApiError)) return false;
   const isMissing = isEtcdError(error, 100);
   if (!isMissing && !isEtcdError(error, 110)) return false;
   const { printFromV3 } = await import('./v3-keys.js');
   const printed = printFromV3(context, context.parsed.words[0] ?? '', error);
-  // When both APIs refuse, one refusal is enough.
+  // If both APIs deny access, report only the v2 error.
   return isMissing ? printed : printed.catch(() => false);
 }
 
@@ -111,8 +114,8 @@ async function remove(context: CommandContext, key: string): Promise<number> {
 }
 
 /**
- * Each API behaves as with its own etcdctl: changes in v3 are printed as they come, and the first one in v2 ends the
- * command. When one API refuses the user, the other is still watched.
+ * Watches both APIs, each as its own etcdctl would. v3 changes are printed as they arrive, and the
+ * first v2 change ends the command. If one API rejects the user, the other is still watched.
  */
 async function watchBoth(context: CommandContext, key: string): Promise<number> {
   const { watchV3 } = await import('./v3-keys.js');
@@ -149,7 +152,7 @@ async function watch(context: CommandContext, key: string): Promise<number> {
   const waitIndex = afterIndex === 0 ? {} : { waitIndex: afterIndex + 1 };
   try {
     for await (const event of client.watch(key, { recursive, signal, ...waitIndex })) {
-      // Changes of directories are passed over, and do not count as the one that is waited for.
+      // Changes to directories are skipped and do not end the watch.
       if (event.node.dir) continue;
       if (recursive) context.stdout(`[${event.action}] ${event.node.key}\n`);
       print(context, event);
@@ -172,7 +175,7 @@ function print(
   return 0;
 }
 
-/** The second word, or standard input as it is. */
+/** Returns the second argument or, without one, standard input unchanged. */
 async function readValue({ parsed, readInput }: CommandContext): Promise<string> {
   const [, word] = parsed.words;
   if (word !== undefined) return word;

@@ -1,4 +1,4 @@
-// The etcdctl process.
+// The entry point of etcdctl.
 import { ownVariables } from '@corral/kit';
 import { endBy, ownProcess } from '../command-line/own-process.js';
 import { StandardInput } from '../command-line/standard-input.js';
@@ -15,7 +15,10 @@ const input = new StandardInput();
 const own = ownProcess(process);
 
 const chosen = process.env['ETCDCTL_API'] || undefined;
-/** A command that finds no v2 API starts again in v3, and must not ask twice. */
+/**
+ * Caches passwords by prompt, because a command that finds no v2 API runs again with v3 and must
+ * not prompt twice.
+ */
 const passwords = new Map<string, Promise<string>>();
 
 const io = {
@@ -38,7 +41,7 @@ const words =
     'Pass a binary value on standard input, or a binary key through "txn": put "\\xff" value',
   ) ?? process.exit(1);
 
-// Each API has a client and commands of its own; only those that are asked for are loaded.
+// Each API has its own client and commands, which are loaded only when needed.
 const which = chosen === undefined ? await import('./which-api.js') : undefined;
 if ((chosen ?? which?.apiOf(words)) === '3') {
   process.exitCode = await runByV3();

@@ -1,4 +1,4 @@
-// Commands on the cluster: members and their health.
+// The `member` and `cluster-health` commands.
 import { errorMessage, systemClock, systemErrorCode } from '@corral/kit';
 import { parseJson } from '../answers.js';
 import { ClientError } from '../errors.js';
@@ -80,7 +80,7 @@ async function list({ client, parsed, stdout, limits }: CommandContext): Promise
   return 0;
 }
 
-/** Throws EtcdctlExit when there is none of this id, with a hint when `id` is a member's name. */
+/** Throws `EtcdctlExit` if no member has this ID, with a hint if `id` is a member's name. */
 async function findMember({ client, limits }: CommandContext, id: string): Promise<void> {
   const members = await client.members.list(limits());
   if (members.some((member) => member.id === id)) return;
@@ -95,7 +95,7 @@ async function findMember({ client, limits }: CommandContext, id: string): Promi
   throw new EtcdctlExit(1, `${hint}Couldn't find a member in the cluster with an ID of ${id}.\n`);
 }
 
-/** Exit code 0 when every member is healthy, else 5. */
+/** Exits with 0 if every member is healthy, and with 5 otherwise. */
 export async function runClusterHealth(context: CommandContext): Promise<number> {
   const { client, parsed, stdout, signal } = context;
   context.trace(`Cluster-Endpoints: ${client.endpoints.join(', ')}\n`);
@@ -137,7 +137,7 @@ async function checkMember(
         stdout(`failed to check the health of member ${id} on ${url}: ${why}\n`);
         continue;
       }
-      // Servers answer the word or the boolean.
+      // Servers report health as either a string or a boolean.
       const health = parseJson(result.answer.body)?.['health'];
       const healthy = health === 'true' || health === true;
       const other = healthy ? await whoInstead(member, url, members, connections) : undefined;
@@ -157,9 +157,10 @@ async function checkMember(
 }
 
 /**
- * The id of another member that answers at a member's client URL while nobody listens at its peer
- * URLs. Behind an address that several share, as of a load balancer, any of them may answer for the
- * rest. Only a refused connection counts: living peers may refuse a client's TLS, or be out of reach.
+ * Returns the ID of another member that responds at this member's client URL while nothing listens
+ * at its peer URLs. Behind a shared address, such as a load balancer, any member may respond for
+ * the others. Only a refused connection counts as down, because a live peer may reject a client's
+ * TLS handshake or be unreachable from here.
  */
 async function whoInstead(
   { id, peerUrls }: MemberInfo,

@@ -1,9 +1,9 @@
-// What etcdctl prints for an answer: simple, extended, json.
+// The output formats of the v2 etcdctl: simple, extended and json.
 import type { EtcdNode, KeyResponse } from '../answers.js';
 
 export type Form = 'simple' | 'extended' | 'json';
 
-/** The whole text with its newline; empty for commands that say nothing. */
+/** Returns the complete output, including the final newline. It is empty for commands that print nothing. */
 export function renderResponse(
   form: string,
   response: KeyResponse,
@@ -21,7 +21,7 @@ export function renderResponse(
   }
 }
 
-/** The node's value (none after an expiry: an empty line); a removal shows what was there. */
+/** Renders the node's value, which is an empty line after an expiry. For a delete, renders the previous value. */
 export function renderSimple(response: KeyResponse): string {
   const { action, node, prevNode } = response;
   if (node.dir) return '';
@@ -63,7 +63,7 @@ function renderNode(node: EtcdNode): string {
   return `{${fields.join(',')}}`;
 }
 
-/** Keys of a listing, one a line; directories with a slash when asked for. */
+/** Renders one key per line. With `appendSlash`, directories end with a slash. */
 export function renderListing(node: EtcdNode, slash: boolean): string {
   if (!node.dir) return `${node.key}\n`;
   const lines: string[] = [];

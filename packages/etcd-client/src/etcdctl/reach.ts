@@ -1,5 +1,6 @@
-// How etcdctl reaches a cluster: endpoints from flags, variables or SRV records, and the files of
-// TLS. Order and texts are etcdctl's. (etcdctl 2.3, command/util.go; client/srv.go)
+// Resolves the connection settings of the v2 etcdctl: the endpoints (from flags, environment
+// variables or SRV records) and the TLS files. Precedence and messages match the original (etcdctl
+// 2.3, command/util.go and client/srv.go).
 import { errorMessage, isMarked, readClientTls } from '@corral/kit';
 import type { ClientTls } from '@corral/kit';
 import { discover } from '../command-line/connection.js';
@@ -10,7 +11,7 @@ import { EtcdctlExit } from './context.js';
 
 type Environment = Io['environment'];
 
-/** Rejects with EtcdctlExit when the DNS has no answer. */
+/** Rejects with `EtcdctlExit` if the SRV lookup fails. */
 export async function readEndpoints(parsed: Parsed, io: Io): Promise<readonly string[]> {
   const domain = setting(parsed, io.environment, 'discovery-srv');
   if (domain !== undefined) {
@@ -19,7 +20,7 @@ export async function readEndpoints(parsed: Parsed, io: Io): Promise<readonly st
     });
   }
   const sources = ['endpoints', 'endpoint', 'peers'];
-  // What Corral has set yields to each of these flags, not only to --endpoints.
+  // An ETCDCTL_ENDPOINTS that Corral set is overridden by any of these flags, not only by --endpoints.
   if (isMarked('ETCDCTL_ENDPOINTS', io.environment)) {
     const flagged = sources.map((name) => setting(parsed, {}, name)).find(Boolean);
     if (flagged !== undefined) return readEndpointList(flagged);
@@ -29,7 +30,7 @@ export async function readEndpoints(parsed: Parsed, io: Io): Promise<readonly st
   return readEndpointList(text);
 }
 
-/** Whom to trust, and the pair to show. Throws EtcdctlExit with what Go says of a bad file. */
+/** Reads the CA bundle and the client's key pair. Throws `EtcdctlExit` with Go's message for a bad file. */
 export function readTls(parsed: Parsed, environment: Environment): ClientTls {
   const file = (name: string): string | undefined => setting(parsed, environment, `${name}-file`);
   const files = { certFile: file('cert'), keyFile: file('key'), caFile: file('ca') };
@@ -40,7 +41,7 @@ export function readTls(parsed: Parsed, environment: Environment): ClientTls {
   }
 }
 
-/** A flag before its variable; an empty one is none. */
+/** Returns the value of a global flag, or else of its environment variable. Empty values count as unset. */
 function setting({ global }: Parsed, environment: Environment, name: string): string | undefined {
   const variable = `ETCDCTL_${name.toUpperCase().replaceAll('-', '_')}`;
   return [global.get(name)?.[0], environment[variable]].find(

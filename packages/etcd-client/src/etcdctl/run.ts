@@ -1,4 +1,4 @@
-// etcdctl: one command against a cluster. Texts and exit codes are those of the original.
+// Runs one v2 etcdctl command against a cluster. Messages and exit codes match the original.
 import { dialMapFrom, dialVariable, errorMessage, systemClock } from '@corral/kit';
 import { splitUser } from '../command-line/connection.js';
 import type { Io } from '../command-line/io.js';
@@ -23,10 +23,13 @@ import type { CommandContext } from './context.js';
 import { isUnavailable, lacksV2, unavailableText } from './unavailable.js';
 import { noSuchTopic, wantedHelp } from './wanted-help.js';
 
-/** The end of a command that has found no v2 API, before it has asked for anything. */
+/** Thrown when a command finds that the cluster has no v2 API, before it has sent a request of its own. */
 class WithoutV2 extends EtcdctlExit {}
 
-/** Runs one command line, or `v3Fallback` where the cluster has no v2 API; gives the exit code. Never rejects. */
+/**
+ * Runs one command line and returns the exit code. Calls `v3Fallback` instead if the cluster has no
+ * v2 API. Never rejects.
+ */
 export async function runEtcdctl(
   words: readonly string[],
   io: Io,
@@ -121,7 +124,10 @@ async function runCommand(context: CommandContext): Promise<number> {
 
 const backupFlags = ['data-dir', 'wal-dir', 'backup-dir', 'backup-wal-dir'];
 
-/** A copy of a member's data directory. Exit code 0 or 1; what went wrong is on standard error. Asks no member. */
+/**
+ * Copies a member's data directory without contacting any member. Exits with 0, or with 1 and an
+ * error on standard error.
+ */
 async function runBackup({ parsed, runProgram }: CommandContext): Promise<number> {
   const flags = backupFlags.flatMap((name) => {
     const value = parsed.flags.get(name)?.[0];
@@ -133,15 +139,15 @@ async function runBackup({ parsed, runProgram }: CommandContext): Promise<number
   return code === 0 ? 0 : 1;
 }
 
-/** A line for --debug: the request as a curl command, quoted as etcdctl does. */
+/** Formats the request as a curl command for --debug, quoted as etcdctl does. */
 function curlLine(endpoint: string, { method, path, body }: HttpRequest): string {
-  // Passwords are left out, which etcdctl prints.
+  // Unlike the original etcdctl, redact passwords.
   const shown = body?.replace(/("password":)"(?:[^"\\]|\\.)*"/, '$1"..."');
   const data = shown === undefined ? '' : ` -d ${JSON.stringify(shown)}`;
   return `cURL Command: curl -X ${method} ${endpoint}${path}${data}\n`;
 }
 
-/** The members' own addresses from here on; what was given stays as a fall-back. */
+/** Switches to the client URLs that the members advertise, and keeps the configured endpoints as a fallback. */
 async function sync(client: EtcdClient, trace: (text: string) => void): Promise<void> {
   const given = client.endpoints;
   trace(`start to sync cluster using endpoints(${given.join(',')})\n`);
@@ -175,8 +181,8 @@ function report(error: unknown, io: Io): number {
 }
 
 /**
- * `--username`, or ETCDCTL_USERNAME as etcdctl 3.4 has it; asks for a password that is not there. While no API is
- * chosen, the flags and variables of v3 work as well.
+ * Reads `--username`, or ETCDCTL_USERNAME as etcdctl 3.4 does, and prompts if the password is
+ * missing. While ETCDCTL_API is unset, the v3 flags and variables work as well.
  */
 async function readCredentials(
   { global }: Parsed,

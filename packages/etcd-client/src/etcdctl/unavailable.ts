@@ -1,4 +1,4 @@
-// What etcdctl says where no endpoint answers.
+// The messages that the v2 etcdctl prints when no endpoint responds.
 import { errorMessage, systemErrorCode } from '@corral/kit';
 import type { Attempt } from '../client.js';
 import { ClientError } from '../errors.js';
@@ -13,27 +13,27 @@ export function lacksV2({ details }: ClientError): boolean {
   return attempts.some(({ lacksApi }) => lacksApi === true);
 }
 
-/** What etcdctl says when no endpoint answers: the reasons twice, the second time one a line. */
+/** Formats the full message. Like the original, it lists the reasons twice, the second time one per line. */
 export function unavailableText(error: ClientError): string {
   const again = goReasons(error).join('');
   return `Error:  ${unavailableReason(error)}\n${again}${again === '' ? '' : '\n'}`;
 }
 
-/** The reason alone, as the members' commands print it. */
+/** Formats only the reason, as the member commands print it. */
 export function unavailableReason(error: ClientError): string {
   if (error.details['timedOut'] === true) return 'context deadline exceeded';
   const reasons = goReasons(error).join('; ');
   return `client: etcd cluster is unavailable or misconfigured; ${reasons}`;
 }
 
-/** One a line; none when the time was over. */
+/** Returns one line per endpoint, or none if the request timed out. */
 function goReasons({ details }: ClientError): readonly string[] {
   if (details['timedOut'] === true) return [];
   const attempts = (details['attempts'] ?? []) as readonly Attempt[];
   return attempts.map((attempt, i) => `error #${i}: ${goReason(attempt)}\n`);
 }
 
-/** The words of Go's net package and of etcd's client for the commonest failures. */
+/** Translates the most common failures into the messages of Go's net package and etcd's client. */
 function goReason({ endpoint, cause }: Attempt): string {
   const text = errorMessage(cause);
   const scheme = /^([^:]*):/.exec(endpoint)?.[1] ?? '';
@@ -49,7 +49,7 @@ function goReason({ endpoint, cause }: Attempt): string {
 
 const nameCa = 'Pass its CA certificate with --ca-file';
 
-/** For certificates of servers that are refused, by the codes of Node, or OpenSSL's words. */
+/** Advice for a rejected server certificate, keyed by Node's error code or OpenSSL's message. */
 const certificateCures: ReadonlyMap<string, string> = new Map([
   ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', nameCa],
   ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', nameCa],

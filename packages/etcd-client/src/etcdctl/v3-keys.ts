@@ -1,4 +1,4 @@
-// The v3 side of `get` and `watch`, which look at the keys of both APIs while ETCDCTL_API is unset.
+// The v3 half of `get` and `watch`, which cover the keys of both APIs while ETCDCTL_API is unset.
 import { failures } from '@corral/etcd3';
 import { isUnserved, reportsV3 } from '../both-apis/served.js';
 import { bytesOf } from '../command-line/bytes.js';
@@ -18,7 +18,10 @@ const accessRefusals = [
   failures.permissionDenied,
 ];
 
-/** Prints the key in the format of v3; false when that API does not have it. Rejects when that is unknown. */
+/**
+ * Prints the key in the v3 format. Resolves to false if the key does not exist in v3, and rejects
+ * if that cannot be determined.
+ */
 export async function printFromV3(
   context: CommandContext,
   key: string,
@@ -33,14 +36,14 @@ export async function printFromV3(
     if (found !== undefined) print(pair(found));
     return found !== undefined;
   } catch (error) {
-    // Scripts of v2 run without credentials for v3, and match the text of v2.
+    // v2 scripts run without v3 credentials and match on the v2 error text, so include it.
     const isRefused = accessRefusals.some((refusal) => isEtcd3Failure(error, refusal));
     const ofV2 = isRefused ? `In the v2 API: ${inV2.message} [${inV2.index}]\n` : '';
     throw new EtcdctlExit(4, `Error:  v3 API: ${errorText(error)}\n${ofV2}`);
   }
 }
 
-/** Prints changes in the format of v3 until `signal` aborts. Resolves at once when the server lacks that API. */
+/** Prints changes in the v3 format until `signal` aborts. Resolves immediately if the server lacks the v3 API. */
 export async function watchV3(
   context: CommandContext,
   key: string,
@@ -55,7 +58,7 @@ export async function watchV3(
   });
 }
 
-/** Undefined when the server lacks the v3 API. */
+/** Runs `use` with a temporary v3 caller. Resolves to undefined if the server lacks the v3 API. */
 async function withV3<T>(
   context: CommandContext,
   signal: AbortSignal,

@@ -1,10 +1,13 @@
-// Whether a line asks for help, which needs no member, and the text that answers it.
+// Detects a request for help, which needs no cluster, and selects the help text.
 import { groups } from './command-table.js';
 import { EtcdctlExit } from './context.js';
 import type { Parsed } from './flags.js';
 import { commandHelp, globalHelp } from './help.js';
 
-/** The text of --help and help, of the whole or of one command; undefined when none is wanted. */
+/**
+ * Returns the global or command help that `--help` or `help` requests, or undefined if the command
+ * line requests none.
+ */
 export function wantedHelp({ global, command, flags, words }: Parsed): string | undefined {
   if (global.has('help') || command === '') return globalHelp();
   if (command === 'help' || command === 'h') {

@@ -1,4 +1,4 @@
-// Which API a command line of etcdctl is for.
+// Decides which API an etcdctl command line is meant for.
 import type { Io } from '../command-line/io.js';
 import { commands, groups } from './command-table.js';
 import { parseCommandLine } from './flags.js';
@@ -13,13 +13,15 @@ import { wantedHelp } from './wanted-help.js';
 export type Api = '2' | '3';
 
 /**
- * By the command (`ls`, `put`). For one that both APIs have, `variable` decides, which is ETCDCTL_API; without it the
- * flags and words do (`get --prefix a`, `get a b`), and else it is v2.
+ * Selects the API by the command (`ls` is v2, `put` is v3). For a command that both APIs have,
+ * `variable` (the value of ETCDCTL_API) decides. If it is unset, the flags and arguments decide
+ * (`get --prefix a` and `get a b` are v3), and the default is v2.
  */
 export function apiOf(given: readonly string[], variable?: string): Api {
   const words = given[0] === 'help' ? given.slice(1) : given;
   if (variable === undefined) {
-    // Credentials may be spelled either way, so they decide only when the rest of the line fits both.
+    // Either API's credential flags are accepted, so they decide only if the rest of the line fits
+    // both APIs.
     const [fitsV2, fitsV3] = [fitV2(words, true) === 'all', isWholeV3Command(words)];
     if (fitsV2 !== fitsV3) return fitsV2 ? '2' : '3';
   }
@@ -29,13 +31,19 @@ export function apiOf(given: readonly string[], variable?: string): Api {
   return inV2 === 'command' && inV3 === 'all' ? '3' : '2';
 }
 
-/** Whether a line means as much in the v3 API, and for the same cluster: that API reads none of these variables. */
+/**
+ * Whether the command line is also valid in v3 and targets the same cluster there. v3 reads neither
+ * ETCDCTL_ENDPOINT nor ETCDCTL_PEERS.
+ */
 export function servesForV3(words: readonly string[], environment: Io['environment']): boolean {
   const ofV2 = [environment['ETCDCTL_ENDPOINT'], environment['ETCDCTL_PEERS']];
   return !ofV2.some(Boolean) && fitV3(words, true) === 'all';
 }
 
-/** Whether etcdctl answers by itself: with help, with its version, or from files. */
+/**
+ * Whether etcdctl handles the command without a cluster, as it does for help, the version and
+ * commands on files.
+ */
 export function needsNoStore(words: readonly string[], api: Api): boolean {
   try {
     if (api === '2') {
@@ -51,12 +59,15 @@ export function needsNoStore(words: readonly string[], api: Api): boolean {
     const [topic = 'help'] = parsed.words;
     return name === '' ? topic === 'help' : isOffline(name) || parsed.flags.bool('help');
   } catch {
-    // etcdctl tells of the mistake.
+    // etcdctl reports the usage error itself.
     return false;
   }
 }
 
-/** Whether an API has the command, and takes its flags and words, too. */
+/**
+ * How well a command line matches an API. "no" means that the API lacks the command, "command" that
+ * it has the command, and "all" that it also accepts the flags and arguments.
+ */
 type Fit = 'no' | 'command' | 'all';
 
 function fitV2(words: readonly string[], isFree = false): Fit {
@@ -65,7 +76,7 @@ function fitV2(words: readonly string[], isFree = false): Fit {
     const parsed = parseCommandLine(words, isFree);
     if (!has(parsed.command)) return 'no';
     const wordsMax = commands[parsed.command]?.words.match(/[<[]/g)?.length ?? 0;
-    // Behind a key it takes a flag that it does not know for one more word. Behind "--" there are no flags.
+    // After a key, v2 treats an unknown flag as another argument. Nothing after "--" is a flag.
     const end = words.includes('--') ? words.length - words.indexOf('--') - 1 : 0;
     const mayBeFlags = parsed.words.slice(0, parsed.words.length - end);
     const isOfV3 = parsed.words.length > wordsMax || mayBeFlags.some((one) => /^--?\w/.test(one));
@@ -84,7 +95,7 @@ function fitV3(words: readonly string[], isFree = false): Fit {
 function isWholeV3Command(words: readonly string[]): boolean {
   const parsed = parseV3(words, true);
   if (parsed === undefined || commandOf(parsed.name) === undefined) return false;
-  // v2 takes peer URLs as a second argument, v3 as a flag.
+  // v2 takes peer URLs as a second argument, whereas v3 takes them as a flag.
   return !(parsed.name.startsWith('member ') && parsed.words.length > 1);
 }
 

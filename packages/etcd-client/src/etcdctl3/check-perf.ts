@@ -1,5 +1,5 @@
-// check perf: writes at a given rate for a minute, by clients that have one request at a time, and judges the
-// figures as etcdctl does.
+// The `check perf` command. It writes at a fixed rate for one minute, from clients that each have
+// one request in flight, and evaluates the results as etcdctl does.
 import { randomBytes } from 'node:crypto';
 import { endOfPrefix } from '../v3/bytes.js';
 import { bytesOf } from '../command-line/bytes.js';
@@ -53,7 +53,7 @@ export async function runCheckPerf(context: Context): Promise<void> {
   if (!isFine) throw new Exit('error');
 }
 
-/** How long each write took. */
+/** Returns the latency of each write in seconds. */
 async function write(
   { caller, io }: Context,
   { rate, clients }: { readonly rate: number; readonly clients: number },
@@ -81,7 +81,7 @@ async function write(
   return took;
 }
 
-/** The times are in seconds. */
+/** Checks throughput, maximum latency and standard deviation. `latencies` are in seconds. */
 export function judge(
   took: readonly number[],
   rate: number,

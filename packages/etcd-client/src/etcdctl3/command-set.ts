@@ -1,4 +1,5 @@
-// What a program has: its commands, and the flags that all of them take. etcdctl is one of two.
+// Describes a program by its commands and global flags. This file defines etcdctl, and etcdutl is
+// the other such program.
 import { commands, groups } from './command-table.js';
 import type { Command } from './command-table.js';
 import type { Flag } from './flags.js';
@@ -8,7 +9,7 @@ export type CommandSet = {
   readonly program: string;
   readonly about: string;
   readonly commands: Readonly<Record<string, Command>>;
-  /** First words of commands that have two. */
+  /** The first words of two-word commands, with their descriptions. */
   readonly groups: Readonly<Record<string, string>>;
   readonly globalFlags: readonly Flag[];
 };
@@ -21,5 +22,5 @@ export const etcdctl: CommandSet = {
   globalFlags,
 };
 
-/** etcdctl while no API is chosen. */
+/** The command set of etcdctl while ETCDCTL_API is unset. */
 export const freeEtcdctl: CommandSet = { ...etcdctl, globalFlags: freeGlobalFlags };

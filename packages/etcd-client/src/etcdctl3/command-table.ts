@@ -1,9 +1,9 @@
-// The commands of the v3 API, with their flags, as the parser and the help need them.
+// The v3 commands and their flags. Both the parser and the help output use this table.
 import { bool, flag, int, text } from './flags.js';
 import type { Flag } from './flags.js';
 
 export type Command = {
-  /** The words behind the name, for people. */
+  /** The positional arguments, as help shows them. */
   readonly words: string;
   readonly usage: string;
   readonly more?: string;
@@ -310,7 +310,7 @@ export function commandFlags(name: string): readonly Flag[] {
   return commandOf(name)?.flags ?? [];
 }
 
-/** Whether the command needs no server. */
+/** Whether the command runs without a server. */
 export function isOffline(name: string): boolean {
   return ['snapshot restore', 'snapshot status', 'version'].includes(name);
 }

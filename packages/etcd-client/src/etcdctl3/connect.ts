@@ -1,4 +1,5 @@
-// How a command reaches the cluster: endpoints, certificates and the user, from flags and variables.
+// Builds the connection settings of a v3 command (endpoints, TLS and credentials) from flags and
+// environment variables.
 import { dialMapFrom, dialVariable, errorMessage, readClientTls } from '@corral/kit';
 import { discover, splitUser } from '../command-line/connection.js';
 import type { EtcdClientOptions } from '../client.js';
@@ -6,7 +7,7 @@ import { Exit, badArguments } from './exit.js';
 import type { Io } from '../command-line/io.js';
 import type { Flags } from './flags.js';
 
-/** `name`: as it was given, and as it is printed. */
+/** `name` is the endpoint as the user wrote it, which is also how it is printed. */
 export type Endpoint = { readonly name: string; readonly url: string };
 
 export type Connection = Omit<EtcdClientOptions, 'endpoints'>;
@@ -53,14 +54,14 @@ export async function connectionOf(flags: Flags, io: Io): Promise<Connection> {
   };
   if (!flags.bool('debug')) return options;
   const onRequest: Connection['onRequest'] = (endpoint, { path, body = '' }) => {
-    // Messages of a log-in hold passwords.
+    // Auth requests contain passwords.
     const shown = path.includes('/auth/') ? '...' : body;
     io.stderr(`POST ${endpoint}${path} ${shown}\n`);
   };
   return { ...options, onRequest };
 }
 
-/** `text` gives the value of `cacert`, `cert` or `key`. */
+/** `flagValue` returns the value of the `cacert`, `cert` or `key` flag. */
 export function tlsOf(
   io: Io,
   text: (name: string) => string,

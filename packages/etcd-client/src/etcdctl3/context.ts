@@ -1,5 +1,5 @@
-// The things that commands of the v3 API are given. Keys, values and what is printed of them are text
-// with one character for each byte.
+// The context that v3 commands receive. Keys, values and printed output are byte strings, with one
+// character per byte.
 import type { BothAccounts } from '../both-apis/both-accounts.js';
 import type { CallOptions } from '../client.js';
 import type { Etcd3Caller } from '../v3/caller.js';
@@ -12,16 +12,16 @@ export type Context = Display & {
   readonly io: Io;
   readonly flags: Flags;
   readonly words: readonly string[];
-  /** How many of the words stood before `--`; undefined without it. */
+  /** The number of arguments before `--`, or undefined if there is no `--`. */
   readonly wordsBeforeDashes: number | undefined;
   readonly endpoints: readonly Endpoint[];
-  /** Corral has set the endpoints, so a command that needs one particular member finds it. */
+  /** True if Corral set the endpoints. A command that needs a specific member then finds that member itself. */
   readonly choosesMember: boolean;
-  /** For commands on users, roles and authentication, while no API is chosen. */
+  /** Set for user, role and auth commands while ETCDCTL_API is unset. */
   readonly both: BothAccounts | undefined;
   readonly caller: Etcd3Caller;
-  /** For one endpoint alone. */
+  /** Returns a caller that uses only the given endpoint. */
   readonly callerAt: (endpoint: Endpoint) => Etcd3Caller;
-  /** The time for a short command. */
+  /** The signal and timeout for a short-running command. */
   readonly limits: CallOptions;
 };

@@ -1,4 +1,5 @@
-// The forms in which answers are printed. Each command says which ones its answer has.
+// The output formats of the v3 etcdctl. Each command provides a renderer for every format that it
+// supports.
 import type { MessageType, ResponseHeader, Sparse, keyValue, MessageOf } from '@corral/etcd3';
 import { Exit } from './exit.js';
 import { goJson } from './go-json.js';
@@ -9,15 +10,18 @@ type KeyValue = MessageOf<typeof keyValue>;
 const forms = ['simple', 'fields', 'json', 'protobuf', 'table'] as const;
 export type Form = (typeof forms)[number];
 
-/** Whole texts, with one character for each byte; a form that is absent is refused. */
+/**
+ * For each supported format, a function that renders the complete output as a byte string.
+ * Requesting any other format is an error.
+ */
 export type Answer = Partial<Readonly<Record<Form, () => string>>>;
 
 export type Display = {
   readonly form: Form;
-  /** Prints text, with one character for each byte. */
+  /** Prints a byte string (one character per byte). */
   readonly print: (text: string) => void;
   readonly show: (answer: Answer) => void;
-  /** The lines of keys in the simple form. */
+  /** Formats a key and its value as the lines of the simple format. */
   readonly pair: (kv: KeyValue, valueOnly?: boolean) => string;
 };
 
@@ -47,7 +51,7 @@ export function displayOf(
   };
 }
 
-/** The forms that every message has. */
+/** Returns the JSON and protobuf renderers, which every message supports. */
 export function messageForms<T extends object>(
   type: MessageType<T>,
   message: T,
@@ -68,7 +72,7 @@ export function tableForms(
   };
 }
 
-/** With lines around the cells. */
+/** Renders a table with borders. */
 function tableOf(heads: readonly string[], rows: readonly (readonly string[])[]): string {
   const titles = heads.map((head) => head.toUpperCase());
   const widths = titles.map((title, column) =>
@@ -88,7 +92,7 @@ function centred(text: string, width: number): string {
   return text.padStart(text.length + before).padEnd(width);
 }
 
-/** A line of the form `fields`; text is quoted, as Go does. */
+/** Formats one line of the `fields` format. Strings are quoted as in Go. */
 export function fieldLine(name: string, value: string | number | bigint | boolean): string {
   return `"${name}" : ${typeof value === 'string' ? quoted(value) : String(value)}\n`;
 }

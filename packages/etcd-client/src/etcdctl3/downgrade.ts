@@ -1,4 +1,4 @@
-// downgrade: whether a cluster may go back to an older version, and that it shall.
+// The `downgrade` commands, which validate, enable or cancel a downgrade to an older version.
 import { rpcs } from '@corral/etcd3';
 import type { Context } from './context.js';
 import { messageForms } from './display.js';

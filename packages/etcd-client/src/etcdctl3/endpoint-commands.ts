@@ -1,4 +1,5 @@
-// Commands that ask each endpoint for itself: health, status, hashkv and defrag. And alarms, and move-leader.
+// Commands that query each endpoint separately (health, status, hashkv and defrag), plus the alarm
+// commands and move-leader.
 import { failures, rpcs } from '@corral/etcd3';
 import { isEtcd3Failure } from '../v3/errors.js';
 import type { ResponseOf } from '../v3/caller.js';
@@ -12,7 +13,7 @@ import { memberIdOf, onlyWord } from './flags.js';
 import { goJson, jsonText } from './go-json.js';
 import { durationText, sizeText } from './go-text.js';
 
-/** Those that were given, or with --cluster those of all members. */
+/** Returns the configured endpoints or, with --cluster, those of all members. */
 async function endpointsOf(context: Context): Promise<readonly Endpoint[]> {
   const { flags, caller, endpoints, limits } = context;
   if (!flags.bool('cluster')) return endpoints;
@@ -64,7 +65,7 @@ export async function runEndpointHealth(context: Context): Promise<void> {
   if (all.some(({ health }) => !health)) throw new Exit('error', 'unhealthy cluster');
 }
 
-/** A read that a majority confirms; and no alarm is raised. */
+/** An endpoint is healthy if it serves a quorum read and has no active alarm. */
 async function healthOf(context: Context, endpoint: Endpoint): Promise<Health> {
   const { limits } = context;
   const caller = context.callerAt(endpoint);
@@ -72,7 +73,7 @@ async function healthOf(context: Context, endpoint: Endpoint): Promise<Health> {
   let error = '';
   try {
     await caller.call('range', { key: 'health' }, limits).catch((refused: unknown) => {
-      // A refusal to read it came after the same round.
+      // A "permission denied" error also comes after the quorum round, so it counts as healthy.
       if (!isEtcd3Failure(refused, failures.permissionDenied)) throw refused;
     });
     const { alarms } = await caller.call('alarm', {}, limits);
@@ -85,7 +86,7 @@ async function healthOf(context: Context, endpoint: Endpoint): Promise<Health> {
   return { endpoint: endpoint.name, health: error === '', took, error };
 }
 
-/** Asks one after the other; `describeFailure` names an endpoint that fails. */
+/** Queries the endpoints sequentially. `describeFailure` returns the message for an endpoint that fails. */
 async function askEach<T>(
   context: Context,
   ask: (endpoint: Endpoint) => Promise<T>,
@@ -154,7 +155,7 @@ function statusCells(status: ResponseOf<'status'>): readonly string[] {
     sizeText(dbSize),
     sizeText(dbSizeInUse),
     `${100 - Math.floor((dbSizeInUse * 100) / (dbSize || 1))}%`,
-    // -1, which is no quota, is the largest number to Go.
+    // Go prints a quota of -1 (no quota) as the largest unsigned integer.
     sizeText(dbSizeQuota < 0 ? 2 ** 64 : dbSizeQuota),
     String(status.leader === status.header?.memberId),
     String(status.isLearner),
@@ -246,7 +247,7 @@ export async function runAlarmList(context: Context): Promise<void> {
   showAlarms(context, await context.caller.call('alarm', {}, context.limits));
 }
 
-/** Each alarm that there is, by a request of its own. */
+/** Disarms each active alarm with a separate request. */
 export async function runAlarmDisarm(context: Context): Promise<void> {
   const { words, caller, limits } = context;
   if (words.length > 0) throw badArguments('alarm disarm command accepts no arguments');
@@ -276,7 +277,10 @@ function showAlarms({ show }: Context, answer: ResponseOf<'alarm'>): void {
   });
 }
 
-/** The leader's own client URLs: Corral's endpoints may be those of a proxy, or of members that are down. */
+/**
+ * Returns the leader's advertised client URLs. The endpoints that Corral sets may belong to a proxy
+ * or to members that are down.
+ */
 async function leaderEndpoints({ flags, caller, limits }: Context): Promise<readonly Endpoint[]> {
   const { members } = await caller.call('memberList', { linearizable: true }, limits);
   const { leader } = await caller.call('status', {}, limits);

@@ -1,4 +1,4 @@
-// How commands end that do not succeed: their exit codes.
+// The exit codes of failed v3 commands, and the error that carries them.
 import { CodedError } from '@corral/kit';
 
 /** The exit codes of etcdctl. (etcdctl/ctlv3/command/error.go) */
@@ -11,7 +11,7 @@ export const exitCodes = {
   badArguments: 128,
 } as const;
 
-/** Ends the program with a code; without a message nothing more is said. */
+/** Ends the program with an exit code. If the message is empty, nothing is printed. */
 export class Exit extends CodedError<'E_ETCDCTL3_EXIT'> {
   readonly exitCode: number;
 

@@ -1,11 +1,11 @@
-// Which command a line names.
+// Finds the command in a v3 command line.
 import { etcdctl } from './command-set.js';
 import type { CommandSet } from './command-set.js';
 import type { Flag } from './flags.js';
 
 /**
- * The command that the first words name, and the other words. Beginnings of a name will do when they mean one
- * command.
+ * Returns the command that the leading arguments name, and the remaining arguments. An unambiguous
+ * prefix of a name is accepted.
  */
 export function findCommand(
   given: readonly string[],
@@ -29,7 +29,7 @@ export function findCommand(
   return { name: `${group} ${part}`, rest: rest.filter((_, at) => at !== second) };
 }
 
-/** The place of the first word from `from` on that is no flag, nor the value of one. */
+/** Returns the index of the first argument at or after `from` that is neither a flag nor a flag's value. */
 function wordAt(
   words: readonly string[],
   from: number,

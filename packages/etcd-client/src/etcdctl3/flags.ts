@@ -1,5 +1,6 @@
-// The command line as etcdctl's parser takes it: flags stand anywhere, with two dashes or as one letter, and "--"
-// ends them. Messages are those of the original. (Go packages spf13/pflag and strconv)
+// Parses the v3 command line as etcdctl does. Flags may appear anywhere, in long (--name) or short
+// (-n) form, and "--" ends them. Error messages match the original (Go packages spf13/pflag and
+// strconv).
 import { parseGoBoolean, parseGoDuration } from '@corral/kit';
 import { textOf } from '../command-line/bytes.js';
 import { Exit, badArguments } from './exit.js';
@@ -39,7 +40,7 @@ export class Flags {
     this.#known = new Map(known.map((flag) => [flag.name, flag]));
   }
 
-  /** Throws Exit when it is no such value. `spelling`: how the flag was written. */
+  /** Throws `Exit` if `value` is invalid for the flag. `spelling` is the flag's name for the error message. */
   set(name: string, value: string, as = `--${name}`): void {
     const why = problemOf(this.#flag(name).kind, value);
     if (why !== undefined) throw usage(`invalid argument "${value}" for "${as}" flag: ${why}`);
@@ -62,7 +63,7 @@ export class Flags {
     return Number(this.text(name));
   }
 
-  /** In milliseconds. */
+  /** Returns the duration in milliseconds. */
   duration(name: string): number {
     return parseGoDuration(this.text(name)) ?? 0;
   }
@@ -80,7 +81,7 @@ export type Parsed = {
   readonly wordsBeforeDashes: number | undefined;
 };
 
-/** Throws UsageExit for what it does not know. */
+/** Throws `UsageExit` for an unknown flag or an invalid value. */
 export function parseWords(given: readonly string[], known: readonly Flag[]): Parsed {
   const flags = new Flags(known);
   const words: string[] = [];
@@ -104,7 +105,7 @@ function readLong(word: string, left: string[], known: readonly Flag[], flags: F
   flags.set(name, given);
 }
 
-/** `-i`, `-w json`, `-wjson`, `-w=json`, `-iw json` */
+/** Handles the forms `-i`, `-w json`, `-wjson`, `-w=json` and `-iw json`. */
 function readShort(word: string, left: string[], known: readonly Flag[], flags: Flags): void {
   let rest = word.slice(1);
   while (rest !== '') {
@@ -124,7 +125,7 @@ function readShort(word: string, left: string[], known: readonly Flag[], flags: 
   }
 }
 
-/** A command line that cannot be read: the help of the command goes with it. */
+/** A command-line syntax error, which is printed together with the command's help. */
 export class UsageExit extends Exit {}
 
 function usage(message: string): UsageExit {
@@ -151,13 +152,13 @@ function notParsed(parser: string, value: string): string {
   return `strconv.${parser}: parsing "${value}": invalid syntax`;
 }
 
-/** A decimal number. Throws Exit with what `why` makes of the reason. */
+/** Parses a decimal integer. On failure, throws the `Exit` that `toError` builds from the reason. */
 export function decimalOf(word: string, why: (reason: string) => Exit): number {
   if (/^[+-]?\d+$/.test(word)) return Number(word);
   throw why(notParsed('ParseInt', word));
 }
 
-/** The id of a lease. */
+/** Parses a hexadecimal lease ID. */
 export function leaseIdOf(word: string, what = 'lease ID arg'): bigint {
   const [, sign, digits] = /^([+-]?)([0-9a-f]{1,16})$/i.exec(word) ?? [];
   if (digits === undefined) {
@@ -167,7 +168,7 @@ export function leaseIdOf(word: string, what = 'lease ID arg'): bigint {
   return sign === '-' ? -id : id;
 }
 
-/** The words, when there are as many as wanted. */
+/** Returns `args` if there are exactly `count` of them, and throws `message` otherwise. */
 export function exactly(
   words: readonly string[],
   count: number,
@@ -181,7 +182,10 @@ export function onlyWord(words: readonly string[], missing: string): string {
   return exactly(words, 1, missing)[0] ?? '';
 }
 
-/** The id of a member. Throws Exit with what `why` makes of the reason. */
+/**
+ * Parses a hexadecimal member ID. On failure, throws an `Exit` with the message that `formatError`
+ * builds from the reason.
+ */
 export function memberIdOf(
   word: string,
   why = (reason: string): string => `bad member ID arg (${reason}), expecting ID in Hex`,
@@ -191,8 +195,9 @@ export function memberIdOf(
 }
 
 /**
- * Splits a line of interactive commands into words, as etcdctl does: text in double quotes has Go's escapes, text
- * in single ones is taken as it is. `line` has one character for each byte; the words are text again.
+ * Splits an interactive command line into arguments, as etcdctl does. Double quotes support Go's
+ * escapes, and single quotes are literal. `line` is a byte string, and the returned arguments are
+ * decoded text.
  */
 export function splitLine(line: string): readonly string[] {
   const parts = line.match(/"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\s]\S*[^'"\s]?/g) ?? [];

@@ -1,4 +1,4 @@
-// The flags of every command, and the variables that stand for them.
+// The flags that all v3 commands accept, and their environment variables.
 import { isMarked } from '@corral/kit';
 import { bool, flag, int, text } from './flags.js';
 import type { Flag, Flags } from './flags.js';
@@ -39,7 +39,7 @@ export const globalFlags: readonly Flag[] = [
   },
 ];
 
-/** While no API is chosen, the v2 spelling of --user works too. */
+/** While ETCDCTL_API is unset, --username (the v2 spelling of --user) works too. */
 export const freeGlobalFlags: readonly Flag[] = [
   ...globalFlags,
   { ...text('username', 'alias for --user'), short: 'u' },
@@ -48,10 +48,13 @@ export const freeGlobalFlags: readonly Flag[] = [
 export const helpFlag: Flag = { ...bool('help', ''), short: 'h' };
 
 const prefix = 'ETCDCTL_';
-/** Variables that are no flags. */
+/** ETCDCTL_ variables that do not correspond to a flag. */
 const others = new Set(['ETCDCTL_API', 'ETCDCTL_WATCH_KEY', 'ETCDCTL_WATCH_RANGE_END']);
 
-/** The variable of a flag that is given, too: a person has said two things. */
+/**
+ * Returns a variable that the user has set although its flag is also given. Variables that Corral
+ * set do not conflict.
+ */
 export function conflictingVariable(
   flags: Flags,
   environment: Readonly<Record<string, string | undefined>>,
@@ -64,7 +67,10 @@ export function conflictingVariable(
     });
 }
 
-/** Turns the v2 spelling of --user, flag or variable, into that flag; gives the remaining variables. */
+/**
+ * Copies --username or ETCDCTL_USERNAME, the v2 spellings, into --user. Returns the environment
+ * without ETCDCTL_USERNAME.
+ */
 export function readUsername(
   flags: Flags,
   { ETCDCTL_USERNAME: variable = '', ...rest }: Readonly<Record<string, string | undefined>>,
@@ -74,7 +80,10 @@ export function readUsername(
   return rest;
 }
 
-/** Fills in what the command line leaves open; gives the variables that mean nothing. */
+/**
+ * Sets the flags that the command line omits from their environment variables. Returns the
+ * unrecognized ETCDCTL_ variables.
+ */
 export function readVariables(
   flags: Flags,
   environment: Readonly<Record<string, string | undefined>>,

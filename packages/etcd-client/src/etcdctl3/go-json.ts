@@ -1,5 +1,6 @@
-// Messages as etcdctl prints them with `-w json`: by the names of the .proto files, with numbers as numbers. The
-// gateway's JSON has 64-bit numbers and enums as text.
+// Formats messages as etcdctl does with `-w json`, using the field names of the .proto files and
+// plain JSON numbers. The gateway's JSON differs in that it encodes 64-bit integers and enums as
+// strings.
 import { protoNameOf } from '@corral/etcd3';
 import type { Field, MessageTable, MessageType, Sparse } from '@corral/etcd3';
 
@@ -7,7 +8,7 @@ export function goJson<T extends object>(type: MessageType<T>, message: Sparse<T
   return objectOf(type, message);
 }
 
-/** The fields of a message, for an object that has more of them. */
+/** Returns the message's fields as "name":value strings, for an object that has additional fields. */
 export function goJsonFields<T extends object>(
   type: MessageType<T>,
   message: Sparse<T> | undefined,
@@ -30,7 +31,7 @@ function fieldsOf(table: MessageTable, message: object): readonly string[] {
     }
     if (value === field.zero) return [];
     if (field.oneof !== true) return [`"${protoNameOf(name, field)}":${valueOf(field, value)}`];
-    // What Go makes of the one that is chosen.
+    // Go wraps the selected field of a oneof in another object.
     const goName = name.slice(0, 1).toUpperCase() + name.slice(1);
     return [`"Response":{"${goName}":${valueOf(field, value)}}`];
   });
@@ -49,7 +50,7 @@ function valueOf(field: Field, value: unknown): string {
   }
 }
 
-/** Text in its quotes, as Go writes it; the result has one character for each byte. */
+/** Quotes a JSON string as Go does, and returns it as a byte string. */
 export function jsonText(text: string): string {
   const safe = JSON.stringify(text).replace(/[<>&]/g, (character) => {
     return `\\u00${character.charCodeAt(0).toString(16)}`;

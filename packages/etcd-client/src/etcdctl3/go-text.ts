@@ -1,4 +1,5 @@
-// Text as Go programs write and read it. Bytes are text with one character for each.
+// Formats and parses text as Go programs do. Bytes are represented as strings with one character
+// per byte.
 
 const escapes: Readonly<Record<string, string>> = {
   '\u0007': '\\a',
@@ -12,7 +13,7 @@ const escapes: Readonly<Record<string, string>> = {
   '\\': '\\\\',
 };
 
-/** As `%q`: in quotes, with escapes for all that is no printable text. */
+/** Quotes bytes like Go's `%q`, escaping everything that is not printable. */
 export function quoted(bytes: string): string {
   const text = bytes.replace(
     /([\u00c2-\u00df][\u0080-\u00bf]|[\u00e0-\u00ef][\u0080-\u00bf]{2}|[\u00f0-\u00f4][\u0080-\u00bf]{3})|[^]/g,
@@ -42,7 +43,7 @@ const escapesInText = new RegExp(escape, 'gi');
 const quotedText = new RegExp(`^"(?:[^"\\\\]|${escape.source})*"$`, 'i');
 const letters = new Map(Object.entries(escapes).map(([byte, written]) => [written[1], byte]));
 
-/** The bytes that a quoted text stands for; undefined when it is none. */
+/** Returns the bytes of a double-quoted Go string, or undefined if `text` is not one. */
 export function unquoted(text: string): string | undefined {
   if (!quotedText.test(text)) return undefined;
   return text
@@ -60,18 +61,18 @@ export function unquoted(text: string): string | undefined {
     );
 }
 
-/** As `--hex` prints bytes. */
+/** Formats bytes as `--hex` prints them. */
 export function hexOf(bytes: string): string {
   return Array.from(bytes, hexEscape).join('');
 }
 
-/** A short duration as Go prints it: `2.345678ms`. */
+/** Formats a short duration as Go does, for example `2.345678ms`. */
 export function durationText(ms: number): string {
   const [value, unit] = ms >= 1_000 ? [ms / 1_000, 's'] : ms >= 1 ? [ms, 'ms'] : [ms * 1_000, 'µs'];
   return `${Number(value.toFixed(unit === 'µs' ? 3 : 6))}${unit}`;
 }
 
-/** Bytes for people: `33 kB`, `1.2 MB`. */
+/** Formats a human-readable size, such as `33 kB` or `1.2 MB`. */
 export function sizeText(bytes: number): string {
   if (bytes < 10) return `${bytes} B`;
   const power = Math.min(6, Math.floor(Math.log10(bytes) / 3));

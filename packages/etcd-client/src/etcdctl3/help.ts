@@ -1,10 +1,10 @@
-// The help texts of a program, in the layout of etcdctl.
+// Generates a program's help texts in the layout of the v3 etcdctl.
 import { etcdctl } from './command-set.js';
 import type { CommandSet } from './command-set.js';
 import type { Command } from './command-table.js';
 import type { Flag } from './flags.js';
 
-/** The etcd whose commands and flags these are. */
+/** The etcd version whose commands and flags are implemented here. */
 export const version = '3.6.14';
 
 export function globalHelp({ program, about, ...set }: CommandSet = etcdctl): string {
@@ -18,7 +18,7 @@ export function globalHelp({ program, about, ...set }: CommandSet = etcdctl): st
   ].join('\n');
 }
 
-/** Help for a command, or for a group of them. */
+/** Returns the help for a command or a command group. */
 export function helpText(name: string, set: CommandSet = etcdctl): string {
   const { program, groups, globalFlags } = set;
   const commands = new Map<string, Command>(Object.entries(set.commands));

@@ -1,4 +1,5 @@
-// put, get, del and compaction. Their words also stand in the lines of a transaction.
+// The put, get, del and compaction commands. `txn` reuses the request builders for the lines of a
+// transaction.
 import { rpcs } from '@corral/etcd3';
 import { endOfPrefix } from '../v3/bytes.js';
 import type { RequestOf, ResponseOf } from '../v3/caller.js';
@@ -20,7 +21,7 @@ export async function runPut(context: Context): Promise<void> {
   context.show(putAnswer(answer, context));
 }
 
-/** The value may come from standard input. */
+/** Appends standard input as the value if only the key is given. */
 async function withInput({ flags, words, io }: Context): Promise<Words> {
   if (words.length !== 1 || flags.bool('ignore-value')) return { flags, words };
   const value = await io.readInput();
@@ -146,7 +147,7 @@ export function deleteAnswer(answer: ResponseOf<'deleteRange'>, { pair }: Displa
   };
 }
 
-/** A key, a key and an end, or with flags a prefix or all from a key on. */
+/** Builds the range from a key, a key and a range end, or a key with --prefix or --from-key. */
 function rangeWords({ flags, words }: Words): { readonly key: string; readonly rangeEnd?: string } {
   const [isPrefix, isFromKey] = [flags.bool('prefix'), flags.bool('from-key')];
   const [key = '', end] = words.map(bytesOf);

@@ -1,4 +1,4 @@
-// lease grant, revoke, timetolive, list and keep-alive.
+// The `lease` commands: grant, revoke, timetolive, list and keep-alive.
 import { failures, rpcs } from '@corral/etcd3';
 import type { MessageType, ResponseHeader } from '@corral/etcd3';
 import { responseHeader } from '@corral/etcd3';
@@ -80,7 +80,7 @@ export async function runLeaseList(context: Context): Promise<void> {
   });
 }
 
-/** Until the lease has ended, or with --once a single time. */
+/** Renews the lease until it expires or is revoked, or a single time with --once. */
 export async function runLeaseKeepAlive(context: Context): Promise<void> {
   const { words, flags, caller, io, form, print, show } = context;
   const id = oneId(words, 'lease keep-alive command needs lease ID as argument');
@@ -102,7 +102,7 @@ export async function runLeaseKeepAlive(context: Context): Promise<void> {
   }
 }
 
-/** These commands have an exit code of their own for clusters that refuse them. */
+/** Calls a lease RPC and exits with `badConnection` if it fails, as these commands do in the original. */
 async function ask<Name extends 'leaseTimeToLive' | 'leaseLeases' | 'leaseKeepAlive'>(
   { caller, limits }: Context,
   name: Name,
@@ -117,7 +117,7 @@ function oneId(words: readonly string[], missing: string): bigint {
   return leaseIdOf(onlyWord(words, missing));
 }
 
-/** In these answers the header's fields are those of the whole. */
+/** In the JSON of these responses, the header's fields appear at the top level. */
 function forms<T extends { readonly header: ResponseHeader | undefined }>(
   type: MessageType<T>,
   answer: T,

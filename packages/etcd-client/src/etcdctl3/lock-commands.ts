@@ -1,4 +1,5 @@
-// lock and elect: a place in a queue of keys, held by a lease, as other clients of etcd take it.
+// The `lock` and `elect` commands. Both wait in a queue of keys attached to leases, using the same
+// protocol as other etcd clients.
 import { rawTextBytes } from '@corral/kit';
 import { endOfPrefix } from '../v3/bytes.js';
 import { Lease } from '../v3/lease.js';
@@ -10,7 +11,7 @@ import type { Context } from './context.js';
 import { rangeAnswer } from './key-commands.js';
 import { endText, startFailure } from './program-end.js';
 
-/** Where a signal has ended the program. */
+/** The exit code if the program was killed by a signal. */
 const exitOfKilled = 255;
 
 export async function runLock(context: Context): Promise<void> {
@@ -50,7 +51,7 @@ export async function runElect(context: Context): Promise<void> {
   });
 }
 
-/** Runs `use` when this one is the first of the queue, and leaves the queue after it. */
+/** Joins the queue, runs `use` on reaching its head, and then leaves the queue. */
 async function inQueue(
   { caller, io }: Context,
   wanted: { readonly name: string; readonly value?: string; readonly ttlSeconds: number },
@@ -65,7 +66,7 @@ async function inQueue(
     waiting.throwIfAborted();
     await use(place, lease);
   } finally {
-    // A lease that cannot be ended ends by itself.
+    // If the revoke fails, the lease expires on its own.
     await lease.revoke().catch(() => undefined);
   }
 }
@@ -85,7 +86,7 @@ async function holdUntilSignal(
   if (!io.signal.aborted) throw new Exit('error', lost);
 }
 
-/** Prints the first of the queue whenever it is another one, or says something else. */
+/** Prints the leader, which is the first key in the queue, whenever the leader or its value changes. */
 async function observe(context: Context, name: string): Promise<void> {
   const { caller, io, limits, show } = context;
   const prefix = `${bytesOf(name)}/`;

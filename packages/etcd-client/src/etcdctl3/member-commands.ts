@@ -1,4 +1,4 @@
-// member add, remove, update, promote and list.
+// The `member` commands: add, remove, update, promote and list.
 import { rpcs } from '@corral/etcd3';
 import type { Member, ResponseHeader } from '@corral/etcd3';
 import { bytesOf } from '../command-line/bytes.js';
@@ -117,7 +117,7 @@ function oneId(words: readonly string[]): bigint {
   return memberIdOf(onlyWord(words, 'member ID is not provided'));
 }
 
-/** A server would take, and keep, what is no URL. */
+/** Validates the URLs here, because a server would accept and store an invalid one. */
 function urlsOf(text: string): readonly string[] {
   if (text === '') throw badArguments('member peer urls not provided');
   const urls = text.split(',');

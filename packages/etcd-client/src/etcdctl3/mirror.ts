@@ -1,4 +1,5 @@
-// make-mirror: copies keys as one revision has them, then every change, the changes of a revision together.
+// The `make-mirror` command. It copies all keys at one revision and then replays every change, with
+// the changes of each revision in one transaction.
 import { rangeOf } from '../v3/bytes.js';
 import { Etcd3Caller } from '../v3/caller.js';
 import type { RequestOf } from '../v3/caller.js';
@@ -10,7 +11,7 @@ import { onlyWord } from './flags.js';
 import type { Context } from './context.js';
 
 const pageKeys = 1_000;
-/** More are refused by a cluster with etcd's own settings; a single deletion can make them. */
+/** etcd's default limit for a transaction. A single range delete can produce more changes than this. */
 const txnOperations = 128;
 const reportMs = 30_000;
 

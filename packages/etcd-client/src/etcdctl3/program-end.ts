@@ -1,7 +1,7 @@
-// How programs end that lock and watch run, in the words of Go.
+// Formats, with Go's messages, how a program that `lock` or `watch` ran has failed.
 import { errorMessage, systemErrorCode } from '@corral/kit';
 
-/** By number. */
+/** Go's signal descriptions, indexed by signal number. */
 const signals = [
   '',
   'hangup',
@@ -21,12 +21,12 @@ const signals = [
   'terminated',
 ];
 
-/** `code` as `Io.runProgram` gives it, which is not 0. */
+/** `code` is a nonzero result of `Io.runProgram`. */
 export function endText(code: number): string {
   return code > 0 ? `exit status ${code}` : `signal: ${signals[-code] ?? `signal ${-code}`}`;
 }
 
-/** Why a program was not started. */
+/** Formats the reason why a program could not be started. */
 export function startFailure(program: string, error: unknown): string {
   const code = systemErrorCode(error);
   if (code === 'ENOENT' && !program.includes('/')) {

@@ -1,4 +1,5 @@
-// etcdctl with ETCDCTL_API=3: one command against a cluster. Texts and exit codes are those of the original.
+// Runs one v3 etcdctl command (ETCDCTL_API=3) against a cluster. Messages and exit codes match the
+// original.
 import { isMarked, nearestName } from '@corral/kit';
 import { failures } from '@corral/etcd3';
 import { BothAccounts } from '../both-apis/both-accounts.js';
@@ -87,12 +88,12 @@ const runs: Readonly<Record<CommandName, (context: Context) => Promise<void>>> =
   watch: runWatch,
 };
 
-/** A signal has ended the command. */
+/** The exit code of a command that a signal interrupted. */
 export const interruptedCode = 130;
-/** These take a signal as the end of their work. */
+/** Commands for which a signal is the normal way to finish. */
 const endsBySignal = new Set<string>(['lock', 'elect']);
 
-/** Runs one command line; gives the exit code. Never rejects. */
+/** Runs one command line and returns the exit code. Never rejects. */
 export async function runEtcdctl3(given: readonly string[], io: Io): Promise<number> {
   const { name, rest } = findCommand(given, commandSetOf(io));
   try {
@@ -176,7 +177,7 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
   }
 }
 
-/** Words of the v2 API, and what does the same here. */
+/** v2 commands and their v3 equivalents. */
 const wordsOfVersion2: ReadonlyMap<string, string> = new Map([
   ['set', 'put'],
   ['mk', 'put'],
@@ -200,7 +201,7 @@ function report(error: unknown, io: Io): number {
   }
   io.stderr(`Error: ${errorText(error)}\n`);
   for (const reason of reasonsOf(error)) io.stderr(`${reason}\n`);
-  // The original logs in while it connects.
+  // The original authenticates while it connects, so a failed login counts as a connection error.
   const isLogin = isEtcd3Failure(error, failures.authenticationFailed);
   return isLogin ? exitCodes.badConnection : exitCodes.error;
 }

@@ -1,4 +1,5 @@
-// snapshot save, restore and status. Files are databases of etcd, behind which their SHA-256 stands.
+// The `snapshot` commands: save, restore and status. A snapshot file is an etcd database followed
+// by its SHA-256 hash.
 import { open, rename, rm } from 'node:fs/promises';
 import { DatabaseReader, failures, summaryOf } from '@corral/etcd3';
 import { errorMessage, systemErrorCode } from '@corral/kit';
@@ -35,7 +36,7 @@ export async function runSnapshotSave(context: Context): Promise<void> {
   try {
     const url = endpoints.length > 1 ? await currentMember(context) : endpoint.url;
     await receive(context, url, part, limit);
-    // Refuses a file that is cut off or damaged.
+    // Opening the file verifies that it is neither truncated nor corrupt.
     new DatabaseReader(part)[Symbol.dispose]();
     await rename(part, path);
   } catch (error) {
@@ -45,7 +46,10 @@ export async function runSnapshotSave(context: Context): Promise<void> {
   print(`Snapshot saved at ${path}\n`);
 }
 
-/** A member that has every committed write; without a quorum, the one that has applied the most. */
+/**
+ * Returns the endpoint of a member that has every committed write or, without a quorum, of the
+ * member with the highest applied index.
+ */
 async function currentMember({
   caller,
   callerAt,
@@ -107,7 +111,7 @@ export async function runSnapshotRestore({
     .catch((error: unknown) => {
       throw new Exit('error', notStarted('restore', error));
     });
-  // It has said why.
+  // The store's program has already printed the reason.
   if (code !== 0) throw new Exit('error');
 }
 
@@ -127,7 +131,10 @@ export function runSnapshotStatus({ words, show }: Context): Promise<void> {
   return Promise.resolve();
 }
 
-/** What `read` finds in such a file. Throws Exit where there is none, or where `read` throws. */
+/**
+ * Opens a snapshot file and returns the result of `read`. Throws `Exit` if the file cannot be
+ * opened or `read` throws.
+ */
 export function readDatabase<T>(path: string, read: (database: DatabaseReader) => T): T {
   try {
     using database = new DatabaseReader(path);

@@ -1,4 +1,5 @@
-// txn: reads conditions, then the requests of both branches, each ended by an empty line.
+// The `txn` command. It reads the comparisons, the success requests and the failure requests from
+// standard input. An empty line ends each section.
 import { rpcs } from '@corral/etcd3';
 import type { MessageOf, responseOp } from '@corral/etcd3';
 import { describeLimit } from '@corral/kit';
@@ -60,7 +61,7 @@ export async function runTxn(context: Context): Promise<void> {
 
 const signs = ['=', '>', '<', '!='];
 
-/** `mod("key") > "3"` */
+/** Parses a comparison such as `mod("key") > "3"`. */
 export function compareOf(line: string): Compare {
   const [, target = '', rest] = /^([^(]*)\(([^]*)$/.exec(line) ?? [];
   if (rest === undefined) throw invalid(`malformed comparison: ${line}`);
@@ -95,7 +96,7 @@ export function compareOf(line: string): Compare {
   }
 }
 
-/** `put key value --prev-kv` */
+/** Parses a request such as `put key value --prev-kv`. */
 function operationOf(line: string): Operation {
   const words = splitLine(line);
   const [name = '', ...rest] = words;
@@ -116,7 +117,7 @@ function operationOf(line: string): Operation {
 }
 
 function invalid(message: string): Exit {
-  // The line has one character for each byte.
+  // The message quotes the input line, which is a byte string.
   return new Exit('invalidInput', textOf(message));
 }
 

@@ -1,4 +1,4 @@
-// Users, roles and their rights, and whether they count.
+// The v3 `user`, `role` and `auth` commands.
 import { rpcs } from '@corral/etcd3';
 import type { RpcName } from '@corral/etcd3';
 import type { Permissions } from '../auth.js';
@@ -16,7 +16,10 @@ import { exactly, onlyWord } from './flags.js';
 import type { Flags } from './flags.js';
 import { quoted } from './go-text.js';
 
-/** `request` makes the change in the v3 API. Undefined when only the v2 API had something to change. */
+/**
+ * Runs `request`, which applies the change to the v3 API, and also applies it to v2 if both APIs
+ * are in use. Resolves to undefined if only v2 needed changing.
+ */
 function apply<T>(
   { both }: Context,
   change: Change,
@@ -25,7 +28,7 @@ function apply<T>(
   return both === undefined ? request() : both.change(change, request);
 }
 
-/** For answers that say no more than that it is done. */
+/** Applies a change whose response carries no data, and prints `successMessage`. */
 async function change<Name extends RpcName>(
   context: Context,
   meaning: Change,
@@ -42,7 +45,7 @@ async function change<Name extends RpcName>(
   });
 }
 
-/** The other output formats are those of a v3 response, so they show that API alone. */
+/** Only the simple format merges both APIs. The other formats print a v3 response, so they show v3 alone. */
 function readsBoth({ both, form }: Context): BothAccounts | undefined {
   return form === 'simple' ? both : undefined;
 }
@@ -75,7 +78,7 @@ export async function runUserAdd(context: Context): Promise<void> {
   );
 }
 
-/** Typed twice, or with --interactive=false the first word of a line. */
+/** Prompts for the password twice. With --interactive=false, reads the first word of a line instead. */
 async function newPassword({ flags, io }: Context, name: string): Promise<string> {
   if (!flags.bool('interactive')) return (await io.readLine()).trim().split(/\s/)[0] ?? '';
   const password = await io.readPassword(`Password of ${name}: `);

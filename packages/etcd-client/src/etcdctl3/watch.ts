@@ -1,4 +1,5 @@
-// watch: prints changes until it is interrupted, and runs a program for each.
+// The v3 `watch` command. It prints changes until it is interrupted, and optionally runs a program
+// for each event.
 import { event as eventType, responseHeader, rpcs } from '@corral/etcd3';
 import type { WatchResponse } from '@corral/etcd3';
 import { endOfPrefix } from '../v3/bytes.js';
@@ -38,7 +39,10 @@ export async function runWatch(context: Context): Promise<void> {
   throw new Exit('interrupted', 'watch is canceled by the server');
 }
 
-/** Lines like `watch --prefix key`; `progress` tells how far the watches are. */
+/**
+ * Reads commands such as `watch --prefix key` from standard input. `progress` prints the revision
+ * that each watch has reached.
+ */
 async function watchLines(context: Context, fromVariables: readonly string[]): Promise<void> {
   const { io, print } = context;
   const watches: { revision: number }[] = [];
@@ -86,7 +90,7 @@ function wantedOf(parsed: Parsed, fromVariables: readonly string[]): Wanted {
   return { flags, range, program };
 }
 
-/** Resolves when the cluster ends the watch, or the user does. `progress` is set to what was printed last. */
+/** Resolves when the cluster or the user ends the watch. Keeps `progress` at the last revision that was printed. */
 async function follow(
   context: Context,
   { flags, range, program }: Wanted,

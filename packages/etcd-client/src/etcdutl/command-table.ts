@@ -1,4 +1,4 @@
-// The commands of etcdutl, with their flags, as the parser and the help need them.
+// The etcdutl commands and their flags. Both the parser and the help output use this table.
 import type { CommandSet } from '../etcdctl3/command-set.js';
 import { commandFlags } from '../etcdctl3/command-table.js';
 import type { Command } from '../etcdctl3/command-table.js';

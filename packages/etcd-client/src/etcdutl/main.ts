@@ -1,4 +1,4 @@
-// The etcdutl process.
+// The entry point of etcdutl.
 import { ownProcess } from '../command-line/own-process.js';
 import { runEtcdutl } from './run.js';
 

@@ -1,4 +1,5 @@
-// etcdutl: what can be done with files of etcd while no member uses them. Texts and exit codes are those of etcd 3.6.
+// etcdutl, which operates on etcd's files while no member is using them. Messages and exit codes
+// match etcd 3.6.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { historyHashOf, summaryOf } from '@corral/etcd3';
@@ -36,14 +37,14 @@ const runs: Readonly<Record<CommandName, (context: Context) => Promise<void> | v
   },
 };
 
-/** Runs one command line; gives the exit code. Never rejects. */
+/** Runs one command line and returns the exit code. Never rejects. */
 export async function runEtcdutl(given: readonly string[], io: Output): Promise<number> {
   const { name, rest } = findCommand(given, etcdutl);
   try {
     await run(name, rest, io);
     return 0;
   } catch (error) {
-    // An Exit has no message if the reason was already printed.
+    // An `Exit` has no message if the reason was already printed.
     const why = error instanceof Exit ? error.message : errorMessage(error);
     if (why !== '') io.stderr(`Error: ${why}\n`);
     if (error instanceof UsageExit) {
@@ -156,7 +157,7 @@ function needed(flags: Flags, name: string): string {
   return value;
 }
 
-/** Whose data a folder has. Only an etcd has a database there. */
+/** Detects which server wrote a data directory. Only a real etcd has a database file there. */
 function ownerOf(folder: string): 'etcd' | 'corral' | undefined {
   if (existsSync(databaseOf(folder))) return 'etcd';
   return existsSync(join(folder, 'member', 'wal')) ? 'corral' : undefined;

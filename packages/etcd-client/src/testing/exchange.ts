@@ -1,32 +1,32 @@
-// One HTTP exchange, over a socket of its own unless an agent is given, with the request's path and the
-// answer's headers as they are on the wire.
+// A raw HTTP client for tests. The request path and the response headers are exactly as on the
+// wire. Each request uses a new socket unless an agent is given.
 import { request as httpRequest } from 'node:http';
 import type { Agent, IncomingMessage } from 'node:http';
 
 export type Asked = {
   readonly method: string;
-  /** As it goes out: nothing is encoded or cleaned. */
+  /** Sent verbatim, without encoding or normalization. */
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Buffer;
-  /** Keeps connections; without it each request has one of its own. */
+  /** An agent for reusing connections. Without one, each request opens a new connection. */
   readonly agent?: Agent;
 };
 
 export type Answer = {
   readonly status: number;
-  /** Names in lower case. */
+  /** Header names are lowercase. */
   readonly headers: Readonly<Record<string, string | undefined>>;
   readonly body: string;
 };
 
-/** Sends and reads to the end. */
+/** Sends a request and reads the complete response. */
 export async function exchange(baseUrl: string, asked: Asked): Promise<Answer> {
   const response = await open(baseUrl, asked);
   return finish(response);
 }
 
-/** Sends; resolves with the head. The caller reads or destroys the body. */
+/** Sends a request and resolves when the response headers arrive. The caller must read or destroy the body. */
 export function open(baseUrl: string, asked: Asked): Promise<IncomingMessage> {
   const { hostname, port } = new URL(baseUrl);
   const headers: Record<string, string | number> = { ...asked.headers };

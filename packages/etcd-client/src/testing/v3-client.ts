@@ -1,4 +1,4 @@
-// A client of the v3 API over gRPC, by Node's own HTTP/2.
+// A gRPC client of the v3 API for tests, built on Node's HTTP/2 module.
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
@@ -12,7 +12,7 @@ type MessagesOf<Name extends RpcName> =
 type RequestOf<Name extends RpcName> = MessagesOf<Name>['request'];
 type ResponseOf<Name extends RpcName> = MessagesOf<Name>['response'];
 
-/** What a call ends with when that is not 0. */
+/** The error of a call that ended with a nonzero gRPC status. */
 export class CallFailure extends Error {
   readonly code: number;
 
@@ -27,11 +27,11 @@ export class V3Client implements Disposable {
 
   constructor(to: string | ClientHttp2Session) {
     this.#session = typeof to === 'string' ? connect(to) : to;
-    // Its streams tell the same.
+    // Session errors are also reported on the streams.
     this.#session.on('error', () => undefined);
   }
 
-  /** A call with one request and one answer. */
+  /** Makes a unary call. */
   async call<Name extends RpcName>(
     name: Name,
     request: RequestOf<Name>,
@@ -101,7 +101,7 @@ export class V3Stream<Request extends object, Response extends object> {
     this.raw.end();
   }
 
-  /** The next message; undefined at the end. Throws what the call failed with. */
+  /** Returns the next message, or undefined at the end of the stream. Throws if the call failed. */
   async next(): Promise<Response | undefined> {
     for (;;) {
       const end = this.#bytes.length < 5 ? Infinity : 5 + this.#bytes.readUInt32BE(1);

@@ -1,11 +1,12 @@
-// Keys and values as programs have them: text in UTF-8, or bytes. Messages have one character for each byte.
+// Converts keys and values between the application's form (UTF-8 text or bytes) and the form in
+// messages (one character per byte).
 import type { MessageOf, keyValue } from '@corral/etcd3';
 
 type KeyValueMessage = MessageOf<typeof keyValue>;
 
 export type Bytes = string | Uint8Array;
 
-/** One key, all that begin with `prefix`, or all from `from` on, up to `to`, which is no longer one of them. */
+/** A single key, all keys that start with `prefix`, or the keys from `from` (inclusive) to `to` (exclusive). */
 export type Range =
   | Bytes
   | { readonly prefix: Bytes }
@@ -14,16 +15,16 @@ export type Range =
 export type KeyValue = {
   readonly key: string;
   readonly value: string;
-  /** Where they are no text. */
+  /** The raw bytes of the key and the value, for data that is not text. */
   readonly keyBytes: Buffer;
   readonly valueBytes: Buffer;
-  /** The revision of the store in which the key was created. */
+  /** The store revision at which the key was created. */
   readonly createRevision: number;
-  /** The revision of its last change. */
+  /** The store revision at which the key was last modified. */
   readonly modRevision: number;
-  /** How often it was written since it was created. */
+  /** The number of writes to the key since it was created. */
   readonly version: number;
-  /** 0n: none. */
+  /** The lease ID, or 0n if the key has no lease. */
   readonly lease: bigint;
 };
 
@@ -34,7 +35,7 @@ export function bytesOf(value: Bytes): string {
   return Buffer.from(value as string).toString('latin1');
 }
 
-/** A range end that stands for the end of all keys. */
+/** The range end that means "no upper bound". */
 const openEnd = '\0';
 
 export function rangeOf(range: Range): { readonly key: string; readonly rangeEnd?: string } {
@@ -48,7 +49,7 @@ export function rangeOf(range: Range): { readonly key: string; readonly rangeEnd
   return { key: from === '' ? openEnd : from, rangeEnd };
 }
 
-/** The first key behind all that begin with `prefix`. */
+/** Returns the smallest key that is greater than all keys starting with `prefix`. */
 export function endOfPrefix(prefix: string): string {
   const short = prefix.replace(/\u00ff+$/, '');
   if (short === '') return openEnd;

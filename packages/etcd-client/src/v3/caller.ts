@@ -1,5 +1,6 @@
-// Calls of etcd's v3 API over its JSON gateway, which proxies pass on as well. The rules for endpoints and
-// unknown outcomes are those of the sender; a log-in is renewed when its token has ended.
+// Calls etcd's v3 API through its JSON gateway, which also works through proxies. Failover and
+// unknown outcomes are handled by `EtcdSender`. The caller logs in again when its token has
+// expired.
 import { failures, readJson, readJsonResult, rpcs, writeJson } from '@corral/etcd3';
 import type { MessageOf, Rpc, RpcName, Sparse } from '@corral/etcd3';
 import { parseJson } from '../answers.js';
@@ -19,13 +20,13 @@ export type Etcd3Options = Omit<EtcdClientOptions, 'exchange' | 'rounds'> & {
 
 export type RequestOf<Name extends RpcName> = Sparse<MessageOf<(typeof rpcs)[Name]['request']>>;
 export type ResponseOf<Name extends RpcName> = MessageOf<(typeof rpcs)[Name]['response']>;
-/** The answer of a call, and who gave it. */
+/** The response to a call, with the endpoint that sent it. */
 export type AnswerOf<Name extends RpcName> = ResponseOf<Name> & { readonly endpoint: string };
 
-/** Something that goes on by itself: `signal` aborts when it is disposed, and when its client closes. */
+/** A handle for a background task. `signal` aborts when the handle is disposed or the client closes. */
 export type Work = Disposable & { readonly signal: AbortSignal };
 
-/** Calls that change nothing, or the same thing again, may be asked anywhere, any number of times. */
+/** Calls that are read-only or idempotent, and can be retried on any endpoint. */
 const repeatable: ReadonlySet<RpcName> = new Set<RpcName>([
   ...(['range', 'leaseKeepAlive', 'leaseTimeToLive', 'leaseLeases', 'memberList'] as const),
   ...(['status', 'hash', 'hashKv', 'authenticate', 'authStatus'] as const),
@@ -40,7 +41,8 @@ export class Etcd3Caller {
   readonly #login: Login | undefined;
 
   constructor({ username = '', password = '', rounds, ...options }: Etcd3Options) {
-    // An etcd with users knows clients by their certificates, but not at its gateway.
+    // With auth enabled, etcd identifies clients by their certificates over gRPC, but not at its
+    // gateway.
     const hasCertificate = options.cert !== undefined;
     this.#connections = hasCertificate ? new GrpcConnections(options) : new Connections(options);
     const limits = rounds === undefined ? {} : { rounds };
@@ -64,8 +66,10 @@ export class Etcd3Caller {
     return this.#sender.clock;
   }
 
+  /** Registers a background task, such as a watch or a lease's keep-alive loop. */
   begin(): Work {
-    // Not one signal for all: it would keep a trace of each work for good.
+    // Each task gets its own controller, because a shared signal would keep a reference to every
+    // task forever.
     const end = new AbortController();
     if (this.#isClosed) end.abort(closedError());
     else this.#works.add(end);
@@ -77,8 +81,10 @@ export class Etcd3Caller {
   }
 
   /**
-   * Throws Etcd3ApiError when the cluster refuses, and ClientError: E_NO_ENDPOINT when nobody took the request,
-   * E_UNKNOWN_OUTCOME for a write that may have happened. `repeats`: this one may be asked again all the same.
+   * Throws an `Etcd3ApiError` if the cluster rejects the call. Throws a `ClientError` with
+   * E_NO_ENDPOINT if no endpoint accepted it, or with E_UNKNOWN_OUTCOME if a write may have been
+   * applied. `options.repeats` marks this request as safe to retry even though the RPC generally is
+   * not.
    */
   async call<Name extends RpcName>(
     name: Name,
@@ -102,7 +108,7 @@ export class Etcd3Caller {
         : this.#loggedIn(sendWith, { signal, deadline });
     };
     let answer = await send(rpc.gatewayPaths[0] ?? '');
-    // etcd 3.4 has it under another name.
+    // etcd 3.4 serves this call at a different path.
     if (name === 'hashKv' && isUnknownPath(answer)) answer = await send('/v3/maintenance/hash');
     if (answer.status === 429) {
       // The gateway knows only the size of the JSON, and its limit applies to the encoded message.
@@ -113,7 +119,7 @@ export class Etcd3Caller {
     return { ...messageOf(rpc, answer, idempotent), endpoint: answer.endpoint };
   }
 
-  /** The messages of one endpoint, from when it answers to when the stream ends. Throws as `call` does. */
+  /** Opens a stream on one endpoint and yields its messages until it ends. Throws the same errors as `call`. */
   async *stream<Name extends RpcName>(
     endpoint: string,
     name: Name,
@@ -124,7 +130,7 @@ export class Etcd3Caller {
     const [path = ''] = rpc.gatewayPaths;
     const body = writeJson(rpc.request, request);
     const token = await this.#login?.token(signal);
-    // A snapshot is needed most when there is no leader.
+    // Do not require a leader for a snapshot, which is needed most when there is none.
     const leader = name === 'snapshot' ? {} : { 'Grpc-Metadata-hasleader': 'true' };
     const headers = { ...leader, ...authorization(token) };
     const opened = await this.#connections.open(endpoint, { ...post, path, body, headers, signal });
@@ -143,20 +149,20 @@ export class Etcd3Caller {
     }
   }
 
-  /** The next call logs in anew; false where nobody does. */
+  /** Discards the token so that the next call logs in again. Returns false if the client has no credentials. */
   renewLogin(): boolean {
     this.#login?.renew();
     return this.#login !== undefined;
   }
 
-  /** Whether the endpoint answers anything within `timeoutMs`. */
+  /** Whether the endpoint sends any response within `timeoutMs`. */
   async isAnswering(endpoint: string, timeoutMs: number, signal?: AbortSignal): Promise<boolean> {
     const [path = ''] = rpcs.status.gatewayPaths;
     const request = { ...post, path, body: '{}', timeoutMs, signal };
     return (await this.#connections.exchange(endpoint, request)).ok;
   }
 
-  /** Requests on their way fail, and so do later ones. */
+  /** Closes the client. Requests in flight and later requests fail. */
   close(): void {
     this.#isClosed = true;
     for (const end of this.#works) end.abort(closedError());
@@ -181,14 +187,17 @@ export class Etcd3Caller {
     try {
       return (await this.call('authenticate', { name, password })).token;
     } catch (error) {
-      // Clients that name a user work on a cluster without users, too.
+      // A client with credentials also works against a cluster that has auth disabled.
       if (isEtcd3Failure(error, failures.authNotEnabled)) return undefined;
       throw error;
     }
   }
 }
 
-/** Raw text where a message has text: in JSON it would become U+FFFD. */
+/**
+ * Matches an escaped raw byte (invalid UTF-8) in a text field, which the server's JSON decoder
+ * would turn into U+FFFD.
+ */
 const lostBytes = /(?<!\\)(?:\\\\)*\\udc[89a-f]/;
 
 const post = { method: 'POST', contentType: 'application/json' } as const;
@@ -201,7 +210,7 @@ function authorization(token: string | undefined): Readonly<Record<string, strin
   return token === undefined ? {} : { Authorization: token };
 }
 
-/** Such requests went no further. */
+/** A request whose token was rejected was not executed, so it can be sent again. */
 function isTokenRefused({ status, body }: Answered): boolean {
   if (status !== 400 && status !== 401) return false;
   const message = parseJson(body)?.['message'];
@@ -236,8 +245,9 @@ function resultOf<T extends object>(rpc: Rpc<object, T>, line: string, endpoint:
 }
 
 /**
- * A write was judged before it went into the log, or may still happen: then the server gave it up, which is
- * 408, or 499 from etcd 3.6 on, or has failed. (grpc-gateway, HTTPStatusFromCode)
+ * Converts an error response. A 4xx status means that a write was rejected before it reached the
+ * log. The write may still be applied if the server gave up waiting (408, or 499 since etcd 3.6) or
+ * failed (grpc-gateway, HTTPStatusFromCode).
  */
 function refusalOf({ status, body, endpoint }: Answered, isRead: boolean): Error {
   const json = parseJson(body);
@@ -250,7 +260,10 @@ function refusalOf({ status, body, endpoint }: Answered, isRead: boolean): Error
   return unknownOutcome(endpoint, code, words);
 }
 
-/** For answers of others than etcd: an unknown path is an unknown call. */
+/**
+ * The gRPC code for a response that does not come from etcd. An unknown path maps to Unimplemented,
+ * and anything else to Unknown.
+ */
 function codeOf(status: number): number {
   return status === 404 ? 12 : 2;
 }
@@ -263,7 +276,7 @@ async function streamRefusal(response: AnswerStream, endpoint: string): Promise<
 }
 
 async function* linesOf(response: AnswerStream): AsyncGenerator<string, void, undefined> {
-  // A message may be long: what has come of it is joined once.
+  // A message can span many chunks, so collect its parts and join them only once.
   let begun: string[] = [];
   for await (const piece of response.setEncoding('utf8') as AsyncIterable<string>) {
     const [first = '', ...more] = piece.split('\n');

@@ -1,12 +1,12 @@
-// Refusals of the v3 API. Requests that found no endpoint, or whose outcome is unknown, fail with the
-// ClientError of both APIs.
+// Errors of the v3 API. A request that no endpoint accepted, or whose outcome is unknown, fails
+// with the `ClientError` that both APIs share.
 import { failures } from '@corral/etcd3';
 import { CodedError } from '@corral/kit';
 import { ClientError } from '../errors.js';
 
-/** The cluster refused a call, with a code of gRPC and its own words. Nothing was changed. */
+/** The cluster rejected a call with a gRPC status code and a message. Nothing was changed. */
 export class Etcd3ApiError extends CodedError<'E_ETCD3_API'> {
-  /** For instance 11 (out of range): the revision has been compacted. */
+  /** The gRPC status code, for example 11 (OutOfRange) for a compacted revision. */
   readonly status: number;
 
   constructor(status: number, message: string, endpoint: string) {
@@ -15,7 +15,7 @@ export class Etcd3ApiError extends CodedError<'E_ETCD3_API'> {
   }
 }
 
-/** True for a refusal with the text of `failure`. */
+/** Whether `error` is an `Etcd3ApiError` with the message of `failure`. */
 export function isEtcd3Failure(
   error: unknown,
   failure: { readonly message: string },
@@ -23,14 +23,17 @@ export function isEtcd3Failure(
   return error instanceof Etcd3ApiError && error.message === failure.message;
 }
 
-/** The words for a token in whose place a new log-in gives a good one. */
+/** The error messages that mean that logging in again will yield a valid token. */
 export const tokenRefusals: readonly string[] = [
   failures.invalidAuthToken.message,
   failures.emptyUserName.message,
   failures.oldAuthRevision.message,
 ];
 
-/** The server gave no result, in these words; the write may still happen. */
+/**
+ * The error for a write to which the server responded with `message` in place of a result. The
+ * write may still be applied.
+ */
 export function unknownOutcome(endpoint: string, status: number, message: string): ClientError {
   return new ClientError(
     'E_UNKNOWN_OUTCOME',

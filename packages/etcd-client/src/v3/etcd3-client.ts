@@ -1,4 +1,4 @@
-// The client of the v3 API for programs: one object per cluster.
+// The v3 client that applications use, with one instance per cluster.
 import type { RpcName } from '@corral/etcd3';
 import { bytesOf, keyValueOf, optionalKeyValue, rangeOf } from './bytes.js';
 import type { Bytes, KeyValue, Range } from './bytes.js';
@@ -13,29 +13,29 @@ import { watchRange } from './watch.js';
 import type { WatchEvent, WatchOptions } from './watch.js';
 
 export type ReadOptions = CallOptions & {
-  /** As it was then; default: now. */
+  /** Reads the keys as of this revision. Defaults to the latest revision. */
   readonly revision?: number;
-  /** From the member that is asked, perhaps old, also without a leader. */
+  /** Reads from the member's local state, which may be stale but works without a leader. */
   readonly serializable?: boolean;
 };
 
 export type ChangeOptions = CallOptions & {
-  /** The answer tells what was there before, for which a user needs the right to read. */
+  /** Includes the previous key-value pairs in the response. This requires read permission. */
   readonly previous?: boolean;
 };
 
 export type ListOptions = ReadOptions & {
   readonly limit?: number;
-  /** Ascending; default: by key. */
+  /** The field to sort by, in ascending order. Defaults to the key. */
   readonly sortBy?: 'key' | 'version' | 'createRevision' | 'modRevision' | 'value';
 };
 
-/** Facts of every answer: the revision of the store, which a change has made, and who answered. */
+/** A result plus the store revision (for a write, the revision that it created) and the endpoint that responded. */
 export type Answered<Facts> = Facts & { readonly revision: number; readonly endpoint: string };
 
 export type Listed = {
   readonly kvs: readonly KeyValue[];
-  /** In the whole range, whatever the limit. */
+  /** The number of keys in the range, regardless of `limit`. */
   readonly count: number;
 };
 
@@ -54,7 +54,7 @@ export class Etcd3Client implements AsyncDisposable {
     this.#caller = new Etcd3Caller(options);
   }
 
-  /** In the present order of preference. */
+  /** The endpoints in their current order of preference. */
   get endpoints(): readonly string[] {
     return this.#caller.endpoints.list();
   }
@@ -63,18 +63,18 @@ export class Etcd3Client implements AsyncDisposable {
     return (await this.list(key, options)).kvs[0];
   }
 
-  /** Keys in order. */
+  /** Lists the keys in a range, sorted. */
   async list(range: Range, options: ListOptions = {}): Promise<Answered<Listed>> {
     const { revision, serializable, limit, sortBy = 'key', ...call } = options;
     const sortTarget = sortTargets.indexOf(sortBy);
-    // Without an order etcd cuts to the limit before it sorts.
+    // Without a sort order, etcd applies the limit before it sorts.
     const sortOrder = sortTarget === 0 ? 0 : ascending;
     const request = { ...rangeOf(range), revision, serializable, limit, sortTarget, sortOrder };
     const answer = await this.#caller.call('range', request, call);
     return answered(answer, { kvs: answer.kvs.map(keyValueOf), count: answer.count });
   }
 
-  /** Without a lease the key stays for good, also one that had a lease. */
+  /** Without `lease`, the key is permanent, even if it had a lease before. */
   async put(
     key: Bytes,
     value: Bytes,
@@ -98,7 +98,7 @@ export class Etcd3Client implements AsyncDisposable {
     });
   }
 
-  /** All of `then` or all of `else`, as one change. `results` has one for each operation. */
+  /** Atomically runs either the `then` or the `else` operations. `results` has one entry per executed operation. */
   async txn(
     transaction: Transaction,
     options: CallOptions = {},
@@ -112,17 +112,20 @@ export class Etcd3Client implements AsyncDisposable {
     return answered(answer, { succeeded, results: responses.map(resultOf) });
   }
 
-  /** Every change of a range from now on, or from a revision on, in order and each once. */
+  /** Yields every change in a range exactly once and in order, starting now or at a given revision. */
   watch(range: Range, options: WatchOptions = {}): AsyncGenerator<WatchEvent, void, undefined> {
     return watchRange(this.#caller, range, options);
   }
 
-  /** A lease that is renewed until `revoke`. Keys that are put with its id are deleted when it ends. */
+  /** Grants a lease and keeps it alive until `revoke`. Keys that are put with its ID are deleted when it ends. */
   lease(ttlSeconds: number, options: { readonly signal?: AbortSignal } = {}): Promise<Lease> {
     return Lease.grant(this.#caller, ttlSeconds, options.signal);
   }
 
-  /** Waits for the lock `name`, which etcdctl and other clients take alike, and holds it until `release`. */
+  /**
+   * Acquires the lock `name` and holds it until `release`. The lock is compatible with etcdctl and
+   * other etcd clients.
+   */
   async lock(
     name: string,
     options: { readonly ttlSeconds?: number; readonly signal?: AbortSignal } = {},
@@ -142,7 +145,7 @@ export class Etcd3Client implements AsyncDisposable {
     }
   }
 
-  /** Any other call of the API. In its messages bytes are text with one character for each byte. */
+  /** Makes any other v3 call. Byte fields in its messages are strings with one character per byte. */
   call<Name extends RpcName>(
     name: Name,
     request: RequestOf<Name>,
@@ -151,12 +154,12 @@ export class Etcd3Client implements AsyncDisposable {
     return this.#caller.call(name, request, options);
   }
 
-  /** Knows these endpoints too; the present ones stay first. */
+  /** Adds endpoints after the existing ones. */
   addEndpoints(urls: readonly string[]): void {
     this.#caller.endpoints.replace([...this.endpoints, ...urls]);
   }
 
-  /** Ends watches and the renewals of leases. Requests on their way fail, and so do later ones. */
+  /** Stops all watches and lease renewals. Requests in flight and later requests fail. */
   close(): void {
     this.#caller.close();
   }

@@ -1,5 +1,6 @@
-// Carries requests for the JSON gateway as gRPC. An etcd with users refuses, at its gateway, clients whose certificate
-// has a common name, since it would not take that for their user; by gRPC it does.
+// A transport that sends JSON gateway requests as gRPC. With auth enabled, etcd's gateway rejects a
+// client whose certificate has a common name, because the gateway cannot use that name as the user.
+// Over gRPC, etcd does use it.
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
 import { Readable } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
@@ -30,15 +31,18 @@ type AnyRpc = Rpc<object, object>;
 type Session = ClientHttp2Session | 'no http2' | Error;
 
 const metadataPrefix = 'grpc-metadata-';
-/** Codes of HTTP/2 (RFC 9113, 7): nobody looked at the request, and nobody waits for the answer. */
+/**
+ * HTTP/2 error codes (RFC 9113, section 7). REFUSED_STREAM means that the request was not
+ * processed, and CANCEL that the response is no longer needed.
+ */
 const [refused, cancelled] = [7, 8];
 
 export class GrpcConnections implements Exchange {
   readonly #options: ConnectionOptions;
-  /** For all that is no call, and for servers that speak no HTTP/2. */
+  /** The fallback for requests that are not RPCs, and for servers without HTTP/2. */
   readonly #http: Connections;
   readonly #sessions = new Map<string, Promise<Session>>();
-  /** Calls on their way. */
+  /** The number of calls in flight on each session. */
   readonly #open = new WeakMap<ClientHttp2Session, number>();
 
   constructor(options: ConnectionOptions) {
@@ -56,7 +60,7 @@ export class GrpcConnections implements Exchange {
     try {
       let body = '';
       for await (const piece of response.setEncoding('utf8')) body += String(piece);
-      // The status of a call with one answer is known at its end.
+      // The status of a unary call is known only after its body has been read.
       const { statusCode = 0, headers } = response;
       return { ok: true, answer: { status: statusCode, headers, body } };
     } catch (error) {
@@ -135,7 +139,10 @@ export class GrpcConnections implements Exchange {
     );
   }
 
-  /** A connection without a call keeps no process from its end. */
+  /**
+   * References the session only while it has calls in flight, so that an idle connection does not
+   * keep the process alive.
+   */
   #keepAwake(session: ClientHttp2Session, stream: ClientHttp2Stream): void {
     const count = (change: number): void => {
       const open = (this.#open.get(session) ?? 0) + change;
@@ -191,10 +198,10 @@ export class GrpcConnections implements Exchange {
           resolve('no http2');
           return;
         }
-        // Most clients do without it, and would wait for it at their start.
+        // Import lazily, because most clients do not need HTTP/2 and loading it slows their startup.
         void import('node:http2').then(({ connect }) => {
           const session = connect(endpoint, { createConnection: () => socket });
-          // Its streams tell the same.
+          // Session errors are also reported on the streams.
           session.on('error', () => undefined);
           resolve(session);
         });
@@ -203,7 +210,7 @@ export class GrpcConnections implements Exchange {
   }
 }
 
-/** The call that a request makes at the gateway; undefined where it goes there itself. */
+/** Returns the RPC that a gateway request stands for, or undefined if the request must be sent as plain HTTP. */
 function rpcAt(endpoint: string, { method, path }: HttpRequest): AnyRpc | undefined {
   const name = method === 'POST' ? rpcOfGatewayPath.get(path) : undefined;
   if (name === undefined || !URL.canParse(endpoint)) return undefined;
@@ -220,8 +227,9 @@ function metadataOf({ headers = {} }: HttpRequest): Record<string, string> {
 type Answer = Extract<OpenResult, { ok: true }>['response'];
 
 /**
- * What the gateway would answer. A call with one answer has its status when that is read; a stream has it at once.
- * Rejects when the stream breaks off before it says anything.
+ * Converts a gRPC response into the response that the gateway would send. The status of a unary
+ * call is final only after the body has been read, whereas a stream has its status immediately.
+ * Rejects if the stream closes before any response.
  */
 function answerOf(stream: ClientHttp2Stream, rpc: AnyRpc): Promise<Answer> {
   return new Promise((resolve, reject) => {
@@ -239,7 +247,7 @@ function answerOf(stream: ClientHttp2Stream, rpc: AnyRpc): Promise<Answer> {
     void closed.then(() => reject(new Error('the connection was closed without a response')));
     stream.once('response', (headers) => {
       if (headers['content-type']?.startsWith('application/grpc') !== true) {
-        // Somebody else than an etcd.
+        // The server is not an etcd, so pass its response through.
         resolve(Object.assign(stream, { statusCode: headers[':status'] ?? 0, headers }));
         return;
       }
@@ -271,7 +279,7 @@ function answerOf(stream: ClientHttp2Stream, rpc: AnyRpc): Promise<Answer> {
   });
 }
 
-/** Bytes that are no ASCII come percent-encoded. */
+/** gRPC percent-encodes non-ASCII bytes in the status message. */
 function messageOf({ 'grpc-message': message = '' }: IncomingHttpHeaders): string {
   const text = String(message);
   try {

@@ -1,4 +1,4 @@
-// The client of the v3 API. It has an entry of its own, so that programs of the v2 API do not load it.
+// The v3 client. It has its own entry point, so that programs that use only v2 do not load it.
 
 export { Etcd3Client } from './etcd3-client.js';
 export type {

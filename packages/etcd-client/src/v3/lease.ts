@@ -1,11 +1,11 @@
-// A lease that is renewed until it is given back or lost.
+// A lease that is kept alive until it is revoked or lost.
 import { failures } from '@corral/etcd3';
 import type { Etcd3Caller, Work } from './caller.js';
 import { isEtcd3Failure } from './errors.js';
 
 export class Lease implements AsyncDisposable {
   readonly id: bigint;
-  /** Seconds that it lives without a renewal, as the cluster granted them. */
+  /** The TTL in seconds, as granted by the cluster. */
   readonly ttl: number;
   readonly #caller: Etcd3Caller;
   readonly #lost = new AbortController();
@@ -27,22 +27,23 @@ export class Lease implements AsyncDisposable {
     signal?: AbortSignal,
   ): Promise<Lease> {
     const before = caller.clock.now();
-    // One that nobody learns of guards nothing, and ends by itself.
+    // A retry is safe, because a duplicate lease that nobody knows about guards nothing and expires
+    // on its own.
     const limits = { signal, repeats: true };
     const { id, ttl } = await caller.call('leaseGrant', { ttl: ttlSeconds }, limits);
     return new Lease(caller, id, ttl, before);
   }
 
   /**
-   * Aborts as soon as the cluster may have ended the lease: it says so, or no renewal came through for `ttl`
-   * seconds. Another client may then hold what this one guards. Aborts also when the client closes, which ends
-   * the renewals.
+   * Aborts as soon as the lease may have expired, either because the cluster says so or because no
+   * renewal succeeded for `ttl` seconds. Another client may then hold whatever the lease guards.
+   * Also aborts when the client closes, which stops the renewals.
    */
   get lost(): AbortSignal {
     return this.#lost.signal;
   }
 
-  /** Ends the lease: its keys are deleted. Harmless when it has ended. */
+  /** Revokes the lease, which deletes its keys. Succeeds if the lease has already ended. */
   async revoke(): Promise<void> {
     if (this.#isRevoked) return;
     this.#isGivenBack = true;
@@ -59,7 +60,7 @@ export class Lease implements AsyncDisposable {
     return this.revoke();
   }
 
-  /** `renewedAt`: before the last request that set the time anew. */
+  /** `renewedAt` is the time just before the last successful grant or renewal was sent. */
   async #keep(renewedAt: number): Promise<void> {
     const { clock } = this.#caller;
     using renewals = this.#renewals;

@@ -1,12 +1,12 @@
-// The stream of one member, which ends when the member does not answer any more.
+// Streams responses from one member, and ends the stream if the member stops responding.
 import type { RpcName } from '@corral/etcd3';
 import { ClientError } from '../errors.js';
 import type { Etcd3Caller, RequestOf, ResponseOf } from './caller.js';
 
-/** A member that says nothing for so long is asked whether it is there, and has as long to answer. */
+/** A member that is silent for this long is probed, and has the same time to respond to the probe. */
 const silenceMs = 2_000;
 
-/** Throws as `Etcd3Caller.stream` does. */
+/** Throws the same errors as `Etcd3Caller.stream`. */
 export async function* listen<Name extends RpcName>(
   caller: Etcd3Caller,
   endpoint: string,

@@ -1,5 +1,5 @@
-// A lock by lease, as etcd's own clients and etcdctl take it: each who wants it has a key below its name, and
-// the oldest key holds it.
+// A lease-based lock that is compatible with etcd's own clients and etcdctl. Each contender creates
+// a key under the lock's name, and the oldest key holds the lock.
 import { bytesOf, endOfPrefix } from './bytes.js';
 import type { Bytes } from './bytes.js';
 import type { Etcd3Caller } from './caller.js';
@@ -7,17 +7,17 @@ import type { Lease } from './lease.js';
 import { waitForChange } from './watch.js';
 
 export type Place = {
-  /** The key that stands in the queue, with one character for each byte. */
+  /** The contender's key, with one character per byte. */
   readonly key: string;
   readonly createRevision: number;
 };
 
-/** By create revision, descending. */
+/** Sorts by create revision, descending. */
 const latestFirst = { sortTarget: 2, sortOrder: 2 };
 
 /**
- * Puts a key into the queue `name`, with `value`, and resolves when it is the oldest. A caller that gives up
- * meanwhile has to delete the key, or to end the lease.
+ * Puts a key with `value` into the queue `name`, and resolves when that key is the oldest. A caller
+ * that gives up early must delete the key or revoke the lease.
  */
 export async function queueUp(
   caller: Etcd3Caller,
@@ -36,11 +36,12 @@ export async function queueUp(
     success: [{ requestPut: { key, value: bytesOf(value), lease: lease.id } }],
     failure: [{ requestRange: { key } }],
   };
-  // It does nothing the second time.
+  // A retry is safe, because the transaction writes nothing if the key already exists.
   const entered = await caller.call('txn', enter, { signal, repeats: true });
   const mine = entered.responses[0]?.responseRange?.kvs[0];
   const createRevision = mine?.createRevision ?? entered.header?.revision ?? 0;
-  // Its own key goes with the lease, and could be deleted by anybody: then others hold the lock.
+  // Read this contender's key along with its predecessor. The key vanishes with its lease and
+  // anyone can delete it, in which case another contender holds the lock.
   const upToMine = { ...range, maxCreateRevision: createRevision, ...latestFirst, limit: 2 };
   for (;;) {
     const asked = await caller.call('range', upToMine, { signal });

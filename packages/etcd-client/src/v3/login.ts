@@ -1,16 +1,17 @@
-// The log-in that all calls of a client share. A call that gives up leaves it to the others.
+// The login that all calls of a client share. If one call gives up waiting, the login continues for
+// the others.
 import { PollTimeoutError, poll } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ClientError } from '../errors.js';
 
-/** Undefined within: the cluster has no users. */
+/** `token` is undefined if the cluster has auth disabled. */
 type Answer = { readonly token: string | undefined };
 
 export class Login {
   readonly #clock: Clock;
   readonly #ask: () => Promise<string | undefined>;
   #asked: Promise<Answer> | undefined;
-  /** What `#pending` has given. */
+  /** The result of `#pending`, once it has resolved. */
   #answer: Answer | undefined;
 
   constructor(clock: Clock, ask: () => Promise<string | undefined>) {
@@ -18,7 +19,7 @@ export class Login {
     this.#ask = ask;
   }
 
-  /** Rejects with ClientError E_NO_ENDPOINT when the time is over, and with the reason of the signal. */
+  /** Rejects with `ClientError` E_NO_ENDPOINT on timeout, or with the signal's reason if it aborts. */
   async token(signal?: AbortSignal, timeoutMs = Infinity): Promise<string | undefined> {
     if (this.#answer !== undefined) return this.#answer.token;
     signal?.throwIfAborted();
@@ -33,7 +34,7 @@ export class Login {
     }
   }
 
-  /** The next call logs in anew, unless somebody did since `rejectedToken` was given. */
+  /** Makes the next call log in again, unless `rejectedToken` has already been replaced. */
   renew(refused = this.#answer?.token): void {
     if (this.#answer === undefined || this.#answer.token !== refused) return;
     this.#answer = undefined;

@@ -1,13 +1,13 @@
-// Transactions as programs write them, and the messages that they become.
+// The transaction types that applications use, and their conversion to v3 messages.
 import type { MessageOf, Sparse, compare, responseOp } from '@corral/etcd3';
 import { bytesOf, keyValueOf, rangeOf } from './bytes.js';
 import type { Bytes, KeyValue, Range } from './bytes.js';
 import type { RequestOf } from './caller.js';
 
-/** One fact of a key. A key that is not there has the version 0, and no value. */
+/** A comparison of one attribute of a key. A key that does not exist has version 0 and no value. */
 export type Condition = {
   readonly key: Bytes;
-  /** Default `=`. */
+  /** The comparison operator. Defaults to `=`. */
   readonly is?: '=' | '!=' | '<' | '>';
 } & (
   | { readonly value: Bytes }
@@ -22,18 +22,18 @@ export type Operation =
   | (Change & { readonly put: Bytes; readonly value: Bytes; readonly lease?: bigint })
   | (Change & { readonly delete: Range });
 
-/** `previous`: the result tells what was there before. */
+/** With `previous`, the result includes the previous key-value pairs. */
 type Change = { readonly previous?: boolean };
 
 export type Transaction = {
-  /** All must hold; without any they do. */
+  /** The conditions, which must all hold. An empty list always holds. */
   readonly if?: readonly Condition[];
   readonly then?: readonly Operation[];
   readonly else?: readonly Operation[];
 };
 
 export type OperationResult = {
-  /** Keys that a `get` found, or that a change with `previous` found there. */
+  /** The keys that a `get` found, or the previous keys of a put or delete with `previous`. */
   readonly kvs: readonly KeyValue[];
 };
 
@@ -41,7 +41,7 @@ const signs = ['=', '>', '<', '!='] as const;
 const facts = ['value', 'version', 'createRevision', 'modRevision', 'lease'] as const;
 const kinds = ['get', 'put', 'delete'] as const;
 
-/** Throws a TypeError where a condition or a change is none: types are not checked everywhere. */
+/** Throws a `TypeError` for a malformed condition or operation, because not every caller is type-checked. */
 export function txnRequestOf(transaction: Transaction): RequestOf<'txn'> {
   demandFields('a transaction', transaction, ['if', 'then', 'else']);
   return {
@@ -83,7 +83,7 @@ function operationOf(operation: Operation): NonNullable<RequestOf<'txn'>['succes
   return { requestPut: { key: bytesOf(put), value: bytesOf(value), lease, prevKv } };
 }
 
-/** Has it known fields only, and just one of `oneOf`? */
+/** Throws unless `value` has only allowed fields, and exactly one of those in `oneOf`. */
 function demandFields(
   what: string,
   given: object,

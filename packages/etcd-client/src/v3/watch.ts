@@ -1,5 +1,5 @@
-// Watches that go on at another member without a gap. The position is a revision of the store, which is the
-// same at all members; a member that falls silent is asked whether it is there.
+// v3 watches that fail over to another member without missing events. A watch tracks its position
+// as a store revision, which is the same on all members. A silent member is probed for liveness.
 import { failures } from '@corral/etcd3';
 import type { WatchResponse } from '@corral/etcd3';
 import { backoff } from '@corral/kit';
@@ -11,24 +11,24 @@ import { Etcd3ApiError, isEtcd3Failure, tokenRefusals } from './errors.js';
 import { anyOf, listen } from './listen.js';
 
 export type WatchOptions = {
-  /** The first revision of interest; default: the next change after the first `next()`. */
+  /** The first revision to report. By default, the watch reports changes made after the first call to `next()`. */
   readonly fromRevision?: number | undefined;
-  /** Events tell what was there before. */
+  /** Includes the previous key-value pair in each event. */
   readonly previous?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
 };
 
 export type WatchEvent = {
   readonly type: 'put' | 'delete';
-  /** A deletion has only the key and the revision. */
+  /** For a delete, only the key and the revision are set. */
   readonly kv: KeyValue;
-  /** With the option `previous`. */
+  /** The previous key-value pair, if the `previous` option is set. */
   readonly previous: KeyValue | undefined;
 };
 
 const unavailable = 14;
 
-/** Every change in a range, in order and each once. Ends when `signal` aborts. */
+/** Yields every change in a range exactly once and in order. Ends when `signal` aborts. */
 export async function* watchRange(
   caller: Etcd3Caller,
   range: Range,
@@ -45,9 +45,9 @@ export async function* watchRange(
 }
 
 /**
- * The answers of a watch that have events, and with `progressNotify` those that have none. Throws Etcd3ApiError
- * when the cluster ends it: most of all when the wanted history has been compacted. `onStarted` is told of the
- * revision behind which it begins.
+ * Yields the watch responses that contain events and, with `progressNotify`, also the empty ones.
+ * Throws an `Etcd3ApiError` if the cluster cancels the watch, usually because the requested
+ * revision has been compacted. `onStarted` receives the revision after which the watch starts.
  */
 export async function* watchResponses(
   caller: Etcd3Caller,
@@ -59,11 +59,13 @@ export async function* watchResponses(
   const signal = anyOf(work.signal, userSignal);
   const isOver = (): boolean => signal.aborted;
   let startRevision = request.startRevision ?? 0;
-  // A member tells no progress of a watch whose first revision has yet to come: so this one begins with the last one.
+  // A member sends no progress notifications for a watch that starts at a future revision, so start
+  // one revision earlier.
   let lead = startRevision === 0 && request.progressNotify === true ? 1 : 0;
   if (startRevision === 0) {
     const { key, rangeEnd } = request;
-    // Not that of a member that lags: old changes would be new.
+    // Use a linearizable read. A lagging member would report an old revision, and past changes
+    // would be reported as new.
     const asked = caller.call('range', { key, rangeEnd, countOnly: true }, { signal });
     const now = await asked.catch((error: unknown) => {
       if (!isOver()) throw error;
@@ -78,7 +80,7 @@ export async function* watchResponses(
   const pauses = backoff({ firstMs: 10, maxMs: 1_000 });
   while (!isOver()) {
     const [endpoint = ''] = caller.endpoints.list();
-    // With news of the progress a quiet watch does not fall out of the history.
+    // Progress notifications keep a quiet watch from falling behind the compacted revision.
     const createRequest = { ...request, startRevision: startRevision - lead, progressNotify: true };
     lead = 0;
     try {
@@ -103,8 +105,8 @@ export async function* watchResponses(
 }
 
 /**
- * Waits for the first change in a range from a revision on, or until nobody can tell it any more. Rejects with the
- * reason of the signal.
+ * Waits for the first change in a range at or after a revision. Also resolves if that revision has
+ * been compacted. Rejects with the signal's reason if it aborts.
  */
 export async function waitForChange(
   caller: Etcd3Caller,
@@ -130,13 +132,16 @@ function endOf(response: WatchResponse, endpoint: string): Etcd3ApiError {
   return new Etcd3ApiError(failures.compacted.code, failures.compacted.message, endpoint);
 }
 
-/** Another member, or the same one later, can go on. */
+/** Whether the watch can resume on another member, or on the same one later. */
 function isPassing(error: unknown): boolean {
   if (error instanceof Etcd3ApiError) return error.status === unavailable;
   return error instanceof ClientError && error.code === 'E_NO_ENDPOINT';
 }
 
-/** The token has become useless while the watch went on. The words are those of a refused call, or of a reason. */
+/**
+ * Whether the token became invalid during the watch. The message comes from a rejected call or is
+ * part of a cancel reason.
+ */
 function isOldToken(error: unknown): boolean {
   return (
     error instanceof Etcd3ApiError && tokenRefusals.some((words) => error.message.includes(words))

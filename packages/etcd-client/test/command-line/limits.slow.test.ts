@@ -1,4 +1,4 @@
-// Input that is too large for etcdctl, or for the server.
+// Tests input that is too large for etcdctl or for the server.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

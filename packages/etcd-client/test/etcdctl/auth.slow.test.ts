@@ -1,5 +1,5 @@
-// auth, user and role where ours is better on purpose, and how passwords are asked for. All that is
-// the same as with etcd's own etcdctl is recorded in golden/auth.txt.
+// Tests password prompts, and the auth, user and role commands where ours deliberately improves on
+// etcd's etcdctl. The behavior that both share is recorded in golden/auth.txt.
 import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ours, startEtcdctl } from '../support/etcdctl.js';
@@ -30,7 +30,7 @@ describe('the process', () => {
 
 describe('ours alone', () => {
   let server: RunningServer;
-  // A password takes longer than two seconds on a busy machine, which is all that etcdctl waits.
+  // On a busy machine, hashing a password exceeds etcdctl's default timeout of two seconds.
   const patient = ['--timeout', '60s', '--total-timeout', '60s'];
   const run = (line: string, environment = {}): Promise<Ran> =>
     ours([...patient, ...line.split(' ')], { endpoints: server.clientUrl, input: '', environment });

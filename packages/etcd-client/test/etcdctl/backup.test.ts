@@ -1,4 +1,4 @@
-// backup: what it asks the store's program to do, and what becomes of its end.
+// Tests the arguments that `backup` passes to the store's executable, and how it handles the result.
 import { expect, it } from 'vitest';
 import { ours } from '../support/etcdctl.js';
 

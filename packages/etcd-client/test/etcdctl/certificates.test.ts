@@ -1,4 +1,4 @@
-// What etcdctl takes for a certificate, and what it says of those that it refuses.
+// Tests which certificates etcdctl accepts, and its messages for the ones that it rejects.
 import { appendFileSync, readFileSync } from 'node:fs';
 import { opensslFound } from '@corral/kit/testing';
 import type { Wanted } from '@corral/kit/testing';
@@ -36,7 +36,7 @@ describe.runIf(opensslFound)('a server certificate', () => {
 
     const ran = await ours(get, { endpoints });
 
-    // OpenSSL's reason depends on whether the server sends its CA along.
+    // OpenSSL's message depends on whether the server also sends its CA certificate.
     expect(ran.stderr).toMatch(/certificate.*\. Pass its CA certificate with --ca-file/);
   });
 

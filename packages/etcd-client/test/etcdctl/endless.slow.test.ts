@@ -1,5 +1,5 @@
-// Commands that run until SIGINT, ours and etcd's own as processes against the same server: what they
-// print for the same history, and how they end.
+// Tests commands that run until SIGINT. Our etcdctl and the real one run as processes against the
+// same server, and must print the same output and exit in the same way.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ beforeAll(async () => {
 });
 afterAll(() => server?.stop());
 
-/** Ends the command when it has printed `lineCount` lines. */
+/** Runs the command and interrupts it once it has printed `lineCount` lines. */
 async function untilLines(
   command: string,
   words: readonly string[],
@@ -55,7 +55,7 @@ async function untilLines(
   });
   child.kill('SIGINT');
   const end = await once(child, 'close');
-  // exec-watch waits for nobody: its programs print in an order of chance.
+  // exec-watch does not wait for its programs, so they print in any order.
   return { printed: stdout.trim().split('\n').sort(), stderr, end };
 }
 

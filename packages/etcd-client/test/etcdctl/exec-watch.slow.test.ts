@@ -1,4 +1,5 @@
-// exec-watch: which changes start the program, what it is told, and how the command ends.
+// Tests which changes make exec-watch start its program, the program's environment, and how the
+// command exits.
 import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import { fakeMember, sendJson } from '../support/fakes.js';
@@ -7,7 +8,7 @@ import { ours, startEtcdctl } from '../support/etcdctl.js';
 
 type Change = { readonly action: string; readonly key: string; readonly dir?: boolean };
 
-/** A member with one change at each index from 5 on; what comes behind is waited for. */
+/** Starts a member that has one change at each index from 5 on. A poll for a later index never completes. */
 async function history(changes: readonly Change[]): Promise<FakeMember> {
   return fakeMember((response, { path }) => {
     const at = Number(/waitIndex=(\d+)/.exec(path)?.[1] ?? Number.NaN);
@@ -32,7 +33,7 @@ async function history(changes: readonly Change[]): Promise<FakeMember> {
 
 type Started = { readonly words: readonly string[]; readonly variables: unknown };
 
-/** Runs until the program was started `invocationCount` times, then sends the signal. */
+/** Runs exec-watch until it has started the program `invocationCount` times, then aborts it. */
 async function execWatch(
   member: FakeMember,
   words: readonly string[],
@@ -46,7 +47,7 @@ async function execWatch(
     runProgram: (program, { variables, background }) => {
       started.push({ words: program, variables });
       if (started.length === times) controller.abort(new Error('interrupted'));
-      // Nobody waits for its end.
+      // A background program never exits here, which shows that exec-watch does not wait for it.
       return background === true ? new Promise(() => undefined) : Promise.resolve(0);
     },
   });
@@ -160,7 +161,7 @@ describe('exec-watch', () => {
     let stdout = '';
     for await (const chunk of child.stdout) {
       stdout += String(chunk);
-      // The programs run side by side: in which order they print is chance.
+      // The programs run concurrently, so they print in any order.
       if (stdout.split('\n').length > 2) break;
     }
 

@@ -1,4 +1,4 @@
-// The command line of etcdctl.
+// Tests the command-line parser of the v2 etcdctl.
 import { describe, expect, it } from 'vitest';
 import { commands } from '../../src/etcdctl/command-table.js';
 import {

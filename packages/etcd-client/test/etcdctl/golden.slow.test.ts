@@ -1,9 +1,10 @@
-// Command lines with the answers of etcd's own etcdctl (3.4), recorded in golden/*.txt: standard
-// output, standard error, exit code. Ours is compared with them against our server, and against etcd's
-// where that is installed; etcd's etcdctl, where that is installed, against our server. A record that
-// etcd and its etcdctl would not give differs in one of these.
+// Golden tests. golden/*.txt holds command lines with the standard output, standard error and exit
+// code of the real etcdctl 3.4. Our etcdctl is checked against them using our server and, if
+// installed, the real etcd. The real etcdctl, if installed, is checked using our server. A
+// recording that the real etcd and etcdctl would not produce fails one of these checks.
 //
-//   UPDATE_GOLDENS=1 npx vitest run packages/etcd-client/test/etcdctl/golden      records anew; review it
+// To record again (review the result):
+//   UPDATE_GOLDENS=1 npx vitest run packages/etcd-client/test/etcdctl/golden
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -22,42 +23,45 @@ const etcdFound = installed(realEtcd);
 
 type Runner = typeof ours;
 
-/** A busy machine may need more than the two seconds that etcdctl gives a server. */
+/** On a busy machine, etcdctl's default timeout of two seconds may be too short. */
 const patient = ['--timeout', '60s', '--total-timeout', '60s'];
 
-/** What differs between two servers and two runs. */
+/** Masks the output that varies between servers and between runs. */
 function masked({ stdout, stderr, code }: Ran, server: RunningServer | undefined): Ran {
   const mask = (text: string): string =>
     text
       .replaceAll(server?.clientUrl ?? '-', 'URL')
       .replaceAll(server?.clientUrl.replace('http://', '') ?? '-', 'HOST')
       .replaceAll(server?.peerUrl ?? '-', 'PEER')
-      // Without zeros in front; that of a new member depends on the time.
+      // IDs have no leading zeros, and the ID of a new member depends on the time.
       .replace(/\b[0-9a-f]{12,16}\b(?=[: ]|\)|$)/gm, 'ID')
       .replace(/("(?:created|modified)Index":|Index: |waitIndex=)\d+/g, '$1#')
       .replace(/\[\d+\]$|(?<=\[\d+ != )\d+/gm, '[#]')
       .replace(/"expiration":"[^"]+"/g, '"expiration":"#"')
       .replace(/("ttl":|TTL: )(?!0)\d+/g, '$1#')
       .replace(/\/queue\/\d+/g, '/queue/#')
-      // The original asks its endpoints in an order of chance.
+      // The original tries its endpoints in random order.
       .replaceAll('127.0.0.1:2', '127.0.0.1:1')
-      // It always names these, we do where they are true.
+      // The original always sends these parameters, and ours only when they are true.
       .replace(/[?&](?:quorum|recursive|sorted)=false\b/g, '')
       .replace(/(\/v2\/keys[^\s?&]*)&/g, '$1?')
       .replace(/\/v2\/keys\/(?=\?|$)/gm, '/v2/keys')
-      // The texts of 2.3, which ours has; and an order of chance.
+      // Ours uses the messages of etcd 2.3. The order of the initial cluster is random.
       .replace(/^membership: /gm, 'etcdserver: ')
       .replace('http, https, unix, or unixs', 'http or https')
       .replace(/(?<=INITIAL_CLUSTER=")[^"]+/, (text) => text.split(',').sort().join(','))
-      // Ours has an import, and no flag of etcd 3.
+      // Ours has `import`, but none of the flags that etcd 3 added.
       .replace(/^ {3}--with-v3 .*\n/gm, '')
-      // stty complains where there is no terminal; ours needs none.
+      // The original runs stty, which complains without a terminal. Ours needs no terminal.
       .replace(/^stty: .*\n/gm, '')
       .replace(/^(Incorrect Usage\.[^\n]*\n)[^]*$/, '$1');
   return { stdout: mask(stdout), stderr: mask(stderr), code };
 }
 
-/** Index marks in lines: before the first write of the file, and before the last removal of /made. */
+/**
+ * Fills in index placeholders. FIRST is the index before the file's first write, and REMOVED the
+ * index before the last removal of /made.
+ */
 class Marks {
   readonly #endpoints: string;
   #first = '';
@@ -163,7 +167,7 @@ describe('auth.txt while ETCDCTL_API is unset', () => {
       if (!isDeepStrictEqual(answer, own?.answer ?? recorded)) differing.push(line);
     }
 
-    // v2 has that role from the start, and v3 gets it.
+    // The role root always exists in v2, but the command succeeds because it adds the role to v3.
     expect(differing).toEqual(['role add root']);
   });
 });

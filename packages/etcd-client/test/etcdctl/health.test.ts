@@ -1,11 +1,11 @@
-// cluster-health where the address of one member leads to another.
+// Tests cluster-health when one member's client URL leads to another member.
 import { refusingUrl } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { fakeMember, sendJson } from '../support/fakes.js';
 import type { FakeMember } from '../support/fakes.js';
 import { ours } from '../support/etcdctl.js';
 
-/** Answers as member a1 also where b2 is looked for, whose peer URL is `peerUrl`. */
+/** Starts member a1, which also responds at the client URL of member b2. `peerUrl` is b2's peer URL. */
 async function sharedBy(peerUrl: string): Promise<FakeMember> {
   const member: FakeMember = await fakeMember((response, { path }) => {
     const clientURLs = [member.url];

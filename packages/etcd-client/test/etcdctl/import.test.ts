@@ -1,4 +1,4 @@
-// import: which keys of a snapshot of etcd 0.4 reach the cluster, and with what time to live.
+// Tests which keys of an etcd 0.4 snapshot `import` copies, and with which TTL.
 import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,5 @@
-// How etcdctl finds a cluster by SRV records, and how it shows and checks certificates.
+// Tests how etcdctl discovers a cluster through SRV records, and how it presents and verifies
+// certificates.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -66,7 +67,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const ca = opensslFound ? makeAuthority(folder) : undefined;
 const [server, client] = [ca?.issue('server'), ca?.issue('client')];
 
-/** A member behind https that lets only certificates of the CA in. */
+/** Starts an HTTPS member that accepts only client certificates signed by the CA. */
 function secureMember(authority: Authority, pair: Pair): Promise<string> {
   const options = {
     cert: readFileSync(pair.cert),

@@ -1,4 +1,4 @@
-// etcdctl's behaviour towards endpoints, members and signals, over fake members.
+// Tests how the v2 etcdctl handles endpoints, members and signals, against fake members.
 import { once } from 'node:events';
 import { refusingUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
@@ -13,7 +13,7 @@ type Member = {
   readonly clientURLs?: readonly string[];
 };
 
-/** A member that answers keys, /v2/members with `members`, /health with `health`. */
+/** Starts a fake member that serves keys, `members` at /v2/members, and `health` at /health. */
 async function cluster(
   members: (own: string) => readonly Member[],
   health: unknown = { health: 'true' },
@@ -185,7 +185,7 @@ describe('a cluster without an answer', () => {
       'get',
       'Error:  300: Raft Internal Error (etcdserver: request timed out) [7]\n',
     ],
-    // Not taken by anyone, and perhaps done: two things to a writer.
+    // For a write, "no leader" means not accepted, whereas a timeout means possibly applied.
     ['etcdserver: no leader', 'set', 'Error:  client: etcd cluster is unavailable'],
     ['etcdserver: request timed out', 'set', 'The write may still be applied\n'],
   ])('that says "%s" to %s is told apart by its cause', async (cause, command, text) => {

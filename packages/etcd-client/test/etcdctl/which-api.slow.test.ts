@@ -1,4 +1,4 @@
-// One etcdctl for both APIs.
+// Tests that one etcdctl serves both APIs and selects the right one for each command line.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -142,7 +142,7 @@ describe('etcdctl at a server without the v2 API', () => {
   });
 });
 
-/** Exit code, and what was printed where. */
+/** The exit code, standard output and standard error. */
 type Ran = readonly [number | null, string, string];
 
 function runWith(env: Readonly<Record<string, string>>, line: string): Ran {

@@ -1,5 +1,6 @@
-// Bytes that are no UTF-8, on every way into the program: its arguments, standard input, the lines of a transaction.
-// The shell writes them, since Node cannot pass them on. etcd's own program does the same where it is installed.
+// Tests invalid UTF-8 on every input path: arguments, standard input and transaction lines. A shell
+// produces the bytes, because Node cannot pass them to a child. The same tests run against the real
+// etcdctl if it is installed.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +22,10 @@ describe.each(programs)('%s', (program) => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  /** The output of a line of the shell, with one character for each byte. In it `b 377` is the byte 0xff. */
+  /**
+   * Runs a shell command line and returns its output as a byte string. In the line, `b 377` prints
+   * the byte 0xff.
+   */
   function shell(line: string): string {
     const begin = `b() { printf "\\\\$1"; }; etcdctl() { '${program}' "$@"; }\n`;
     const { stdout, stderr } = spawnSync('sh', ['-c', begin + line], {

@@ -1,4 +1,5 @@
-// Client certificates that name somebody, where there are users: --user counts, and without it the certificate.
+// Tests client certificates with a common name while auth is enabled. --user takes precedence over
+// the certificate.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// A flag beside its variable.
+// Tests a flag that is given together with its environment variable.
 import { withMarks } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { ours3 as ours } from '../support/etcdctl.js';

@@ -1,4 +1,5 @@
-// How the process of etcdctl ends, and what it says of the end of others.
+// Tests how the etcdctl process exits on a signal, and how it reports the exit of a program that it
+// ran.
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { until } from '../support/clients.js';

@@ -1,4 +1,4 @@
-// Commands that end early, for programs that call them.
+// Tests the error that ends a command early, as code that calls the commands sees it.
 import { expect, it } from 'vitest';
 import { Flags } from '../../src/etcdctl3/flags.js';
 

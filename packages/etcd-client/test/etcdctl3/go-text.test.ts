@@ -1,4 +1,4 @@
-// Text as Go writes and reads it.
+// Tests Go-compatible quoting and formatting.
 import { expect, it } from 'vitest';
 import { durationText, quoted, sizeText, unquoted } from '../../src/etcdctl3/go-text.js';
 

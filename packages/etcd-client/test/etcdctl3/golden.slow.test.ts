@@ -1,8 +1,9 @@
-// Command lines with the answers of etcd's own etcdctl (3.4, with ETCDCTL_API=3), recorded in golden/*.txt. Ours
-// is compared with them, asking our server, and etcd's where that is installed. Stores are new, so their
-// revisions are the same.
+// Golden tests. golden/*.txt holds command lines with the output of the real etcdctl 3.4
+// (ETCDCTL_API=3). Our etcdctl is checked against them using our server and, if installed, the real
+// etcd. Every store starts empty, so the revisions match.
 //
-//   UPDATE_GOLDENS=1 npx vitest run packages/etcd-client/test/etcdctl3      records anew; review it
+// To record again (review the result):
+//   UPDATE_GOLDENS=1 npx vitest run packages/etcd-client/test/etcdctl3
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -16,24 +17,24 @@ import type { RunningServer } from '../support/servers.js';
 const folder = join(import.meta.dirname, 'golden');
 const updates = process.env['UPDATE_GOLDENS'] === '1';
 
-/** By JSON, etcd 3.4 gives a hash of its whole database. */
+/** Through the JSON gateway, etcd 3.4 returns a hash of its whole database. */
 const notOfEtcd34 = new Set(['endpoint hashkv -w json', 'endpoint hashkv --rev 99']);
 
-/** The reason of answers that an etcd 3.4 has too little for. */
+/** The reason that marks golden results with fields that etcd 3.4 does not provide. */
 const toldBy36 = 'etcdctl 3.6 tells more';
 
-/** Leaves out the differences between two servers and two runs. */
+/** Masks the output that varies between servers and between runs. */
 function masked({ stdout, stderr, code }: Ran, server: RunningServer | undefined): Ran {
   const mask = (text: string): string =>
     text
-      // Servers of 3.4 do not tell them.
+      // etcd 3.4 does not report these fields.
       .replace(/,"storageVersion":.*?"downgradeInfo":\{\}|,"hash_revision":\d+/g, '')
       .replaceAll(server?.clientUrl ?? '-', 'URL')
       .replaceAll(server?.clientUrl.replace('http://', '') ?? '-', 'HOST')
       .replaceAll(server?.peerUrl ?? '-', 'PEER')
-      // Decimal ids have a name before them. Short ones look like the others.
+      // Match decimal IDs by the field name before them, because short ones look like other values.
       .replace(/(?<=" ?: ?)\d{11,20}\b/g, 'NUMBER')
-      // An id that begins with a zero is printed without it, behind a blank.
+      // An ID with a leading zero is printed with a space in place of the zero.
       .replace(/(?<=Member|cluster) +(?=[0-9a-f]{14,16}\b)/g, ' ')
       .replace(/\b[0-9a-f]{14,16}\b/g, 'ID')
       .replace(/\b\d{16,20}\b/g, 'NUMBER')
@@ -45,15 +46,15 @@ function masked({ stdout, stderr, code }: Ran, server: RunningServer | undefined
       .replace(/(, )\d+, \d+, \d+, (?=$|, , false$)/gm, '$1#, #, #, ')
       .replace(/(remaining\(|TTL" : |ttl":)29\d/g, '$1299')
       .replace(/\b3\.\d+\.\d+\b|(?<=API version: )3\.\d+/g, 'VERSION')
-      // Columns are as wide as what is masked.
+      // Column widths depend on the masked values.
       .replace(/^[|+].*/gm, (row) => row.replace(/ {2,}/g, ' ').replace(/-{2,}/g, '-'))
       .replace(/(?<=true \| false \| )\d+ \| \d+ \| \d+/g, '# | # | #')
       .replace(/(?<=INITIAL_CLUSTER=")[^"]+/, (all) => all.split(',').sort().join(','))
       .replaceAll('\0', '(NUL)')
-      // The words of the help are our own.
+      // Our help text is worded differently.
       .replace(/^NAME:\n[^]*/, 'HELP\n')
       .replace(/^(Error: [^\n]*)\n\n\1$/m, '$1')
-      // Logs of the original, and what ours adds to a time that is over.
+      // Drop the original's log lines, and the endpoint errors that ours adds after a timeout.
       .replace(/^\{"level":"warn".*\n|^http:\/\/127\.0\.0\.1:1: .*\n/gm, '');
   return { stdout: mask(stdout), stderr: mask(stderr), code };
 }
@@ -71,7 +72,7 @@ class Session {
         .replace('LEASE', this.#lease),
     );
     const endpoints = server?.clientUrl.replace('http://', '') ?? '127.0.0.1:1';
-    // A busy machine may need more than the five seconds that etcdctl waits.
+    // On a busy machine, etcdctl's default timeout of five seconds may be too short.
     const all = server === undefined ? words : ['--command-timeout=60s', ...words];
     const ran = await run(all, { endpoints, input: input?.replaceAll('\\n', '\n') ?? '' });
     this.#lease = /^lease (\w+) granted with TTL\(300s\)/.exec(ran.stdout)?.[1] ?? this.#lease;

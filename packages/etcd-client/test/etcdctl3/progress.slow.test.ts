@@ -1,4 +1,4 @@
-// `etcdctl watch --progress-notify` at a store in which nothing happens.
+// Tests `etcdctl watch --progress-notify` on an idle store.
 import { execFileSync, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';

@@ -1,4 +1,4 @@
-// Commands that go on until they are interrupted, that run programs, or that write files.
+// Tests v3 commands that run until interrupted, start programs, or write files.
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ type Running = {
   readonly ended: Promise<number>;
 };
 
-/** A command that goes on; `lines` are typed one after the other, and standard input stays open. */
+/** Starts a long-running command. It receives `lines` on standard input, which then stays open. */
 function begin(
   words: readonly string[],
   { lines = [], runProgram }: { lines?: readonly string[]; runProgram?: Io['runProgram'] } = {},
@@ -280,7 +280,7 @@ it('make-mirror copies what is there, and what changes', async () => {
   const untilCopied = (wanted: string): Promise<void> =>
     until(wanted, async () => (await copied()) === wanted);
   await untilCopied('to/a 1 ');
-  // More than a cluster takes in one transaction.
+  // Deleting these keys at once yields more changes than fit into one transaction.
   for (const half of ['x', 'y']) {
     const puts = Array.from({ length: 65 }, (_, i) => `put from/a/${half}${i} 1\n`).join('');
     await ours(['txn'], { endpoints: server.clientUrl, input: `\n${puts}\n\n` });

@@ -1,4 +1,4 @@
-// Input that people type at a terminal: passwords, values, transactions and watches.
+// Tests input typed at a terminal: passwords, values, transactions and watches.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ours as ours2, ours3, patient } from '../support/etcdctl.js';
 import { ourEtcd, startServer } from '../support/servers.js';

@@ -1,4 +1,5 @@
-// etcdutl, in this process: what it tells of files, and what it says where it can do nothing.
+// Tests etcdutl in this process: what it reports about files, and its messages for operations that
+// it cannot perform.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +12,10 @@ const folder = mkdtempSync(join(tmpdir(), 'etcdutl-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 const database = join(folder, 'saved.db');
 
-/** Of `a` at 2 and 4, of `b` at 3 and, deleted, at 5; the first two were compacted with 3. */
+/**
+ * Writes a database in which `a` is put at revisions 2 and 4, and `b` is put at 3 and deleted at 5.
+ * It is compacted at revision 3.
+ */
 beforeAll(() => {
   const change = (key: string, modRevision: number, deleted = false): StoredRevision => {
     const kv = { key, createRevision: 2, modRevision, version: 1, value: 'v', lease: 0n };

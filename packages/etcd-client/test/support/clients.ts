@@ -1,4 +1,4 @@
-// Clients of both APIs that close with the test, and what tests wait for.
+// Creates v2 and v3 clients that are closed when the test ends, and waits for conditions.
 import { poll, systemClock } from '@corral/kit';
 import { onTestFinished } from 'vitest';
 import type { EtcdClientOptions } from '../../src/client.js';

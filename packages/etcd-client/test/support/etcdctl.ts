@@ -1,4 +1,4 @@
-// Runs command lines through our etcdctls, in this process, and through the real one.
+// Runs command lines through our etcdctl (in this process) and through the real one.
 import { spawn } from 'node:child_process';
 import type { ChildProcessByStdio } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,28 +19,28 @@ export type RunOptions = {
   readonly signal?: AbortSignal;
   readonly runProgram?: Io['runProgram'];
   readonly resolveSrv?: Io['resolveSrv'];
-  /** Takes the bytes of standard output. */
+  /** Receives the bytes of standard output. */
   readonly stdout?: Io['stdout'];
 };
 
-/** A busy machine may need more than the seconds that etcdctl waits. */
+/** On a busy machine, etcdctl's default timeouts of a few seconds may be too short. */
 export const patient = { ETCDCTL_COMMAND_TIMEOUT: '60s', ETCDCTL_DIAL_TIMEOUT: '60s' };
 
 export type Runner = (words: readonly string[], options?: RunOptions) => Promise<Ran>;
 
-/** That of the v2 API. */
+/** Runs our v2 etcdctl. */
 export const ours = runnerOf(runEtcdctl);
-/** The same while ETCDCTL_API is unset, without the warnings about the other API. */
+/** Runs our v2 etcdctl as if ETCDCTL_API were unset, and strips the warnings about the other API. */
 export const oursOnBoth: Runner = async (words, options) => {
   const ran = await runnerOf((all, io) => runEtcdctl(all, { ...io, isFree: true }))(words, options);
   return { ...ran, stderr: ran.stderr.replace(/^Warning: .*\n( {2}.*\n)*/gm, '') };
 };
 export const real = realRunner('2');
-/** Those of the v3 API. */
+/** Runs our v3 etcdctl. */
 export const ours3 = runnerOf(runEtcdctl3);
 export const real3 = realRunner('3');
 
-/** The program, with standard input and output as pipes, until the end of the test. */
+/** Starts our etcdctl as a process with piped standard input and output. It is killed when the test ends. */
 export function startEtcdctl(
   words: readonly string[],
   environment: Readonly<Record<string, string>>,
@@ -87,11 +87,11 @@ function realRunner(api: '2' | '3'): Runner {
     const child = spawn(realEtcdctl, words, {
       stdio: ['pipe', 'pipe', 'pipe'],
       env: {
-        // It calls stty before it asks for a password.
+        // The real etcdctl runs stty before it prompts for a password.
         PATH: '/usr/bin:/bin',
         ETCDCTL_API: api,
         ETCDCTL_ENDPOINTS: endpoints,
-        // Starts sooner.
+        // Shortens the startup time.
         GOMAXPROCS: '1',
         ...environment,
       },

@@ -1,4 +1,5 @@
-// Upstream members that answer, refuse, hang, reset and break off, on loopback ports of their own.
+// Fake members on loopback ports that respond, reject, hang, reset the connection or cut a response
+// short.
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -19,11 +20,11 @@ export type Seen = { readonly method: string; readonly path: string; readonly bo
 
 export type FakeMember = {
   readonly url: string;
-  /** Whole requests, in order of arrival. */
+  /** The complete requests, in order of arrival. */
   readonly seen: Seen[];
-  /** Connections accepted so far. */
+  /** Returns the number of connections accepted so far. */
   connections(): number;
-  /** Ends every connection that is open now. */
+  /** Destroys all open connections. */
   dropConnections(): void;
 };
 
@@ -49,7 +50,7 @@ async function listening(
   return { url: `http://127.0.0.1:${port}`, sockets, count: () => accepted };
 }
 
-/** Reads each request whole, then lets `respond` do what it likes with the response. */
+/** Starts a server that reads each complete request and then calls `respond`. */
 export async function fakeMember(
   answer: (response: ServerResponse, seen: Seen) => void,
 ): Promise<FakeMember> {
@@ -75,13 +76,13 @@ export async function fakeMember(
   };
 }
 
-/** Answers by https; gives its URL. */
+/** Starts an HTTPS server and returns its URL. */
 export async function fakeTls(options: ServerOptions, answer: RequestListener): Promise<string> {
   const { url } = await listening(createTlsServer(options, answer));
   return url.replace('http:', 'https:');
 }
 
-/** The same with a certificate of a new CA; gives the files of both, too. */
+/** Starts an HTTPS server with a certificate from a new CA. Returns its URL and the paths of both certificates. */
 export async function fakeCertified(
   wanted: Wanted,
   answer: RequestListener,
@@ -100,7 +101,7 @@ export function newFolder(): string {
   return folder;
 }
 
-/** Takes connections and does `onConnection` with each; reads nothing by itself. */
+/** Starts a TCP server that passes each connection to `onConnection` and reads nothing itself. */
 export async function fakeTcp(act: (socket: Socket) => void): Promise<{ readonly url: string }> {
   const server = createTcpServer(act);
   return { url: (await listening(server)).url };
@@ -116,7 +117,7 @@ export function sendJson(
   response.end(JSON.stringify(value));
 }
 
-/** The answer to a set of /a. */
+/** The response body for setting the key /a. */
 export const written = {
   action: 'set',
   node: { key: '/a', value: '1', createdIndex: 7, modifiedIndex: 7 },

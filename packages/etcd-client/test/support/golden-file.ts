@@ -1,11 +1,11 @@
-// A file of command lines with the recorded answer of each:
+// Reads and writes golden files, which list command lines with their recorded results:
 //
-//   # a remark
-//   $ get /none             the line; "<" begins what is on standard input
-//   | text                  a line of standard output      (":" when it has no end of line)
-//   ! text                  a line of standard error       ("?" when it has no end of line)
-//   = 4                     the exit code
-//   ~ reason                ours differs for this reason; what follows is its answer
+//   # comment
+//   $ get /none   the command line ("<" starts its standard input)
+//   | text        a line of standard output (":" if it has no newline)
+//   ! text        a line of standard error ("?" if it has no newline)
+//   = 4           the exit code
+//   ~ reason      why our etcdctl differs, followed by its result
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Ran } from './etcdctl.js';
 

@@ -1,4 +1,5 @@
-// Real one-member servers for comparisons: ours as a process of its own, and etcd's where installed.
+// Starts single-member servers for comparison tests: ours as a separate process, and the real etcd
+// if it is installed.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
@@ -11,10 +12,10 @@ import { Connections } from '../../src/request.js';
 export const realEtcd = '/usr/bin/etcd';
 export const realEtcdctl = '/usr/bin/etcdctl';
 export const ourEtcd = join(import.meta.dirname, '../../../../node_modules/.bin/etcd2');
-/** As etcd 3.6, it serves no v2 API. */
+/** Our server when it imitates etcd 3.6, which serves no v2 API. */
 export const ourNewerEtcd = join(ourEtcd, '../etcd');
 
-/** What is missing on this machine, said once. */
+/** Whether all `programs` exist. Logs the missing ones in one line. */
 export function installed(...programs: readonly string[]): boolean {
   const missing = programs.filter((program) => !existsSync(program));
   if (missing.length > 0) console.log(`etcd-client: no ${missing.join(', ')} here, not compared`);
@@ -23,14 +24,14 @@ export function installed(...programs: readonly string[]): boolean {
 
 export type RunningServer = {
   readonly clientUrl: string;
-  /** With certificates, where it has any. */
+  /** The HTTPS client URL, which is served only if the server was started with TLS files. */
   readonly secureUrl: string;
   readonly peerUrl: string;
   readonly memberId: string;
   stop(): Promise<void>;
 };
 
-/** Files of a certificate for the server, its key, and the CA of its clients. */
+/** Paths of the server's certificate and key, and of the CA for client certificates. */
 export type ServerTls = { readonly cert: string; readonly key: string; readonly ca: string };
 
 const membersOfV2 = { method: 'GET', path: '/v2/members' } as const;
@@ -52,7 +53,7 @@ export async function startServer(
   words.push('--listen-client-urls', clientUrls, '--advertise-client-urls', clientUrls);
   words.push('--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl);
   words.push('--initial-cluster', `m1=${peerUrl}`);
-  // It elects itself, which needs no second.
+  // A single member elects itself, so there is no need to wait for the default one-second timeout.
   words.push('--heartbeat-interval', '10', '--election-timeout', '50');
   if (program === realEtcd) words.push('--enable-v2', '--unsafe-no-fsync');
   else if (program !== ourNewerEtcd) words.push('--enable-v3');
@@ -74,7 +75,7 @@ export async function startServer(
   try {
     const memberId = await poll(
       async () => {
-        // A member is healthy a moment before it has published where clients find it.
+        // A member reports healthy shortly before it has published its client URLs.
         const request = lacksV2 ? membersOfV3 : membersOfV2;
         const result = await connections.exchange(clientUrl, { ...request, timeoutMs: 1_000 });
         if (!result.ok || !result.answer.body.includes(clientUrl)) return undefined;

@@ -1,4 +1,4 @@
-// Our program at a terminal of its own, by script(1) of util-linux.
+// Runs our etcdctl in a pseudo-terminal, using script(1) from util-linux.
 import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { tellNotTested } from '@corral/kit/testing';
@@ -16,13 +16,16 @@ export function hasTerminals(): boolean {
 
 export type AtTerminal = { readonly shown: string; readonly code: number };
 
-/** Each answer is typed as soon as the screen shows what stands before it; the rest is what `stty` says in the end. */
+/**
+ * Types each input of `dialog` as soon as its prompt appears. Afterwards, checks with `stty` that
+ * terminal echo is on again.
+ */
 export async function atTerminal(
   words: readonly string[],
   answers: readonly (readonly [shown: string, typed: string])[],
   environment: Readonly<Record<string, string>>,
 ): Promise<AtTerminal> {
-  // The shell around it outlives a signal from the keyboard.
+  // The trap lets the surrounding shell survive Ctrl-C.
   const line = `trap : INT; '${process.execPath}' '${program}' ${words.join(' ')}; echo "<$?>"; stty -a`;
   const child = spawn('script', ['-qec', line, '/dev/null'], {
     stdio: ['pipe', 'pipe', 'inherit'],

@@ -1,4 +1,4 @@
-// Where calls of the v3 API go, and what their ends prove.
+// Tests which endpoint a v3 call goes to, how its outcome is classified, and how the client logs in.
 import { failures, httpStatusOf, rpcs, writeJsonFailure, writeJsonResult } from '@corral/etcd3';
 import type { Failure } from '@corral/etcd3';
 import { refusingUrl } from '@corral/kit/testing';
@@ -131,7 +131,7 @@ it('a write whose answer cannot be read has an unknown outcome', async () => {
 });
 
 describe('a user', () => {
-  /** Gives a new token with each log-in, and takes the last one alone. */
+  /** Starts a member that issues a new token for each login and accepts only the latest one. */
   const guarded = async (
     refusal = failures.invalidAuthToken,
   ): Promise<{ readonly url: string; forget: () => void }> => {

@@ -1,4 +1,4 @@
-// A client with a certificate, which speaks gRPC. The servers are played.
+// Tests a client with a certificate, which uses gRPC, against fake servers.
 import { once } from 'node:events';
 import { createSecureServer } from 'node:http2';
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
@@ -26,7 +26,7 @@ async function listen(one: Server): Promise<string> {
   return `https://127.0.0.1:${(one.address() as AddressInfo).port}`;
 }
 
-/** A member that does one thing. */
+/** Starts a gRPC server that passes every call to `handle`. */
 const member = (act: Act): Promise<string> => {
   const one = createSecureServer({ ...trust, allowHTTP1: true });
   one.on('stream', (stream, headers) => {
@@ -46,7 +46,7 @@ function client(...endpoints: readonly string[]): Etcd3Caller {
 
 const grpc = { ':status': 200, 'content-type': 'application/grpc' };
 
-/** Answers with these messages, each in two pieces, and then with a status. */
+/** Responds with `messages`, each split into two writes, followed by a status trailer. */
 function answer(
   stream: ServerHttp2Stream,
   messages: readonly Buffer[],

@@ -1,4 +1,5 @@
-// Leases and locks: what their holders are told, whatever happens to members, clients and keys.
+// Tests what the holders of leases and locks observe when members fail, clients close and keys
+// disappear.
 import { rpcs, writeJson, writeJsonResult } from '@corral/etcd3';
 import type { MessageOf, Sparse } from '@corral/etcd3';
 import { ManualClock } from '@corral/kit/testing';
@@ -10,8 +11,9 @@ import type { FakeMember } from '../support/fakes.js';
 type Keys = MessageOf<typeof rpcs.range.response>['kvs'];
 
 /**
- * Grants leases of a minute, and puts whoever asks into the queue at revision 10. `rangeResults` is what a range finds, one
- * element for each time; watches say `watchResponse`.
+ * Starts a member that grants 60-second leases and enqueues every contender at revision 10. Each
+ * range request returns the next element of `rangeResults`, and each watch receives
+ * `watchResponse`.
  */
 async function member(
   queue: readonly Sparse<Keys[number]>[][] = [],

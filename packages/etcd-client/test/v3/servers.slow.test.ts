@@ -1,4 +1,4 @@
-// The client of the v3 API with a store of ours, and with a real etcd where one is installed.
+// Tests the v3 client against our server, and against the real etcd if it is installed.
 import { ManualClock } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Etcd3Client } from '../../src/v3/index.js';
@@ -45,7 +45,7 @@ describe.each(programs)('a client of %s', (program) => {
   });
 
   it('sorts all keys of a range before it cuts them to the limit', async () => {
-    // etcd reads one more than the limit.
+    // Use three keys, because etcd reads one key more than the limit.
     for (const key of ['c', 'b', 'a']) await etcd.put(`sorted/${key}`, key);
 
     const { kvs, count } = await etcd.list(
@@ -99,7 +99,7 @@ describe.each(programs)('a client of %s', (program) => {
     await using holder = new Etcd3Client({ endpoints: [server.clientUrl], clock });
     const [kept, ended] = [await holder.lease(60), await holder.lease(60)];
     await etcd.put('leased', '1', { lease: kept.id });
-    // Without the answers of the server both would be lost after a minute.
+    // Without successful renewals, both leases would be lost after a minute.
     for (let i = 0; i < 4; i++) {
       await clock.advance(20_000);
       await until('both renewals', () => clock.pendingTimers === 2);

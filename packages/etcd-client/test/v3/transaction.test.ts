@@ -1,4 +1,4 @@
-// Mistakes in transactions, where nobody has checked the types.
+// Tests malformed transactions from callers that are not type-checked.
 import { expect, it } from 'vitest';
 import { txnRequestOf } from '../../src/v3/transaction.js';
 import type { Transaction } from '../../src/v3/transaction.js';

@@ -1,4 +1,4 @@
-// Watches of the v3 API across members that end, fall silent, or have no history any more.
+// Tests v3 watches against members that die, fall silent, or have compacted their history.
 import { failures, writeJsonResult, writeJsonStreamFailure, rpcs } from '@corral/etcd3';
 import type { Sparse, WatchResponse } from '@corral/etcd3';
 import type { ServerResponse } from 'node:http';
@@ -9,7 +9,10 @@ import type { FakeMember } from '../support/fakes.js';
 
 const fallSilent = (): void => undefined;
 
-/** A member of a store whose key `a` changes with each revision from 11 on; `end` comes after `count` of them. */
+/**
+ * Starts a member whose key `a` changes at every revision from 11 on. It calls `fail` after sending
+ * `count` events.
+ */
 function watched(count: number, end?: (response: ServerResponse) => void): Promise<FakeMember> {
   const isSilent = end === fallSilent;
   return fakeMember((response, { path, body }) => {

@@ -1,20 +1,20 @@
-// What the commands for snapshots tell of a database, counted and hashed as etcd does it.
+// The statistics and hashes that the snapshot commands report for a database, computed as in etcd.
 import { CodedError, extendCrc32c } from '@corral/kit';
 import type { DatabaseReader } from './read.js';
 import { revisionOf } from './records.js';
 
-/** The figures that `snapshot status` prints. */
+/** The values that `snapshot status` prints. */
 export type Summary = {
-  /** Covers everything in it. */
+  /** A hash of all buckets, keys and values. */
   readonly hash: number;
-  /** The newest one that changed a key. */
+  /** The latest revision that changed a key. */
   readonly revision: number;
-  /** In all buckets, as etcd 3.5 counts them. */
+  /** The number of entries in all buckets, which is what etcd 3.5 reports. */
   readonly totalKeys: number;
-  /** Those that can be read at the newest revision, as etcd 3.6 counts them. */
+  /** The number of keys that exist at the latest revision, which is what etcd 3.6 reports. */
   readonly liveKeys: number;
   readonly totalSize: number;
-  /** Of the etcd whose rules the buckets follow; '' before 3.6. */
+  /** The storage version, which identifies the schema. Empty before etcd 3.6. */
   readonly version: string;
 };
 
@@ -43,16 +43,16 @@ export function summaryOf(database: DatabaseReader): Summary {
 
 export type HistoryHash = {
   readonly hash: number;
-  /** Covers the changes up to this one. */
+  /** The hash covers the changes up to this revision. */
   readonly revision: number;
-  /** -1: there was no compaction. */
+  /** -1 if there has been no compaction. */
   readonly compactRevision: number;
 };
 
-/** The revision that was asked for is not there. */
+/** The requested revision is compacted or in the future. */
 export class RevisionError extends CodedError<'E_REVISION'> {}
 
-/** The hash that an etcd tells of its keys at `requestedRevision`, 0 for the newest one. (etcd, storage/mvcc/hash.go) */
+/** Computes etcd's HashKV at `requestedRevision`, where 0 means the latest. See etcd's storage/mvcc/hash.go. */
 export function historyHashOf(database: DatabaseReader, asked = 0): HistoryHash {
   const compactRevision = database.progress().compactRevision || -1;
   const { newest, kept } = survey(database, asked || Infinity);
@@ -69,20 +69,20 @@ export function historyHashOf(database: DatabaseReader, asked = 0): HistoryHash 
     if (modRevision > revision) break;
     const isOld = modRevision <= compactRevision && kept.size > 0;
     if (isOld && kept.get(key) !== placeOf(modRevision, sub)) continue;
-    // Whether a compaction leaves it depends on the version.
+    // Skip this tombstone, because only some etcd versions keep it in a compaction.
     if (deleted && modRevision === compactRevision) continue;
     hash = extendCrc32c(extendCrc32c(hash, pair.key), pair.value);
   }
   return { hash, revision, compactRevision };
 }
 
-/** The newest revision, and the place of the change that each key has at `revision`. */
+/** Returns the latest revision, and for each key that exists at `revision` the ID of its current change. */
 function survey(
   database: DatabaseReader,
   revision: number,
 ): { readonly newest: number; readonly kept: ReadonlyMap<string, string> } {
   const kept = new Map<string, string>();
-  // An empty store is at 1.
+  // An empty store is at revision 1.
   let newest = 1;
   for (const { deleted, sub, kv } of database.revisions()) {
     newest = kv.modRevision;

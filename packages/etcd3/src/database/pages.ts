@@ -1,5 +1,5 @@
-// Packs sorted pairs into the pages of a bbolt file. A page is rendered when it is wanted: to learn where
-// pages will lie takes their sizes only.
+// Packs sorted key-value pairs into the pages of a bbolt file. Pages are rendered lazily, because
+// laying them out needs only their sizes.
 import type { Meta, Pair } from './layout.js';
 import {
   bucketFlag,
@@ -14,7 +14,7 @@ import {
 
 export type Page = {
   readonly id: number;
-  /** How many pages of the file it takes. */
+  /** The number of file pages that it occupies, including overflow pages. */
   readonly count: number;
   readonly render: () => Buffer;
 };
@@ -23,7 +23,7 @@ export type Bucket = { readonly name: string; readonly pairs: () => Iterable<Pai
 
 type Child = { readonly key: Buffer; readonly page: number };
 
-/** All pages but the two of meta data, from page 2 on. Returns what those have to say. */
+/** Yields all pages after the two meta pages, and returns the content for those. */
 export function* pagesOf(buckets: readonly Bucket[]): Generator<Page, Omit<Meta, 'transaction'>> {
   const freelist = 2;
   yield { id: freelist, count: 1, render: () => pageOf(freelist, pageKinds.freelist, 0, pageSize) };
@@ -40,7 +40,7 @@ export function* pagesOf(buckets: readonly Bucket[]): Generator<Page, Omit<Meta,
   return { root: tree.root, freelist, pages: tree.next };
 }
 
-/** Pages 0 and 1; readers take the one with the higher transaction. */
+/** Renders page 0 or 1. Readers use the one with the higher transaction ID. */
 export function metaPage(id: number, meta: Omit<Meta, 'transaction'>): Buffer {
   const page = pageOf(id, pageKinds.meta, 0, pageSize);
   [magic, formatVersion, pageSize, 0].forEach((number, index) =>
@@ -54,7 +54,7 @@ export function metaPage(id: number, meta: Omit<Meta, 'transaction'>): Buffer {
   return page;
 }
 
-/** The leaves, then the branches above them, up to the root. */
+/** Yields the leaves, then each level of branches up to the root. */
 function* treeOf(
   pairs: Iterable<Pair>,
   first: number,
@@ -73,7 +73,7 @@ function* treeOf(
   while (children.length > 1) {
     const parents: Child[] = [];
     for (const [group, size] of grouped(children, ({ key }) => key.length, 2)) {
-      // With less than two each level would be as wide as the one below.
+      // Each branch needs at least two children, or the levels would never narrow.
       const id = next;
       const count = Math.ceil(size / pageSize);
       yield { id, count, render: () => branchPage(id, group, count * pageSize) };
@@ -85,7 +85,7 @@ function* treeOf(
   return { root: (children[0] as Child).page, next };
 }
 
-/** As many elements as a page takes, and the bytes that they need. No element: one empty page. */
+/** Groups elements into pages, and yields each group with its size in bytes. No elements yield one empty group. */
 function* grouped<T>(
   elements: Iterable<T>,
   sizeOf: (element: T) => number,

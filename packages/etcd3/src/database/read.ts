@@ -1,4 +1,5 @@
-// Reads a database of etcd: a snapshot that `etcdctl snapshot save` wrote, or the `db` of a data directory.
+// Reads an etcd database: a snapshot from `etcdctl snapshot save`, or the `db` file of a data
+// directory.
 import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import type { AuthData } from '@corral/mvcc';
@@ -26,7 +27,7 @@ function pairOf({ key, value }: Element): Pair {
 }
 
 export type DatabaseReaderOptions = {
-  /** Read it whatever hash stands behind it. */
+  /** Whether to skip the verification of the trailing SHA-256 checksum. */
   readonly skipsHash?: boolean;
 };
 
@@ -38,7 +39,10 @@ function isWholeMeta(bytes: Buffer): boolean {
   );
 }
 
-/** The size that a database declares in its first bytes; undefined if they are not the start of one. */
+/**
+ * Returns the size that a database declares in its first meta page, or undefined if `start` is not
+ * the start of a database.
+ */
 export function declaredDatabaseSize(start: Buffer): number | undefined {
   const meta = start.subarray(pageHeadSize);
   if (meta.length < metaSize || !isWholeMeta(meta)) return undefined;
@@ -52,7 +56,7 @@ export class DatabaseReader implements Disposable {
   readonly #pageSize: number;
   readonly #meta: Meta;
 
-  /** Throws a DatabaseError for a file that is no database, or whose checksum is wrong. */
+  /** Throws a `DatabaseError` if the file is not a database or its checksum is wrong. */
   constructor(path: string, { skipsHash = false }: DatabaseReaderOptions = {}) {
     this.#path = path;
     this.#descriptor = openSync(path, 'r');
@@ -73,7 +77,7 @@ export class DatabaseReader implements Disposable {
     }
   }
 
-  /** Every revision that a compaction left, in order. */
+  /** Yields all revisions that have not been compacted, in order. */
   *revisions(): Generator<StoredRevision> {
     for (const pair of this.pairs('key')) yield revisionOf(pair);
   }
@@ -96,12 +100,12 @@ export class DatabaseReader implements Disposable {
     });
   }
 
-  /** Alarms that were on. */
+  /** The alarms that were active. */
   alarms(): readonly AlarmMember[] {
     return Array.from(this.pairs('alarm'), ({ key }) => alarmMember.decode(key));
   }
 
-  /** "3.5.0"; undefined where nobody wrote it there, as in snapshots of Corral. */
+  /** A version such as "3.5.0". Undefined if it was never written, as in Corral's snapshots. */
   clusterVersion(): string | undefined {
     return this.#text('cluster', 'clusterVersion');
   }
@@ -111,7 +115,7 @@ export class DatabaseReader implements Disposable {
     return this.#text('meta', 'storageVersion');
   }
 
-  /** Bytes of the pages in use, without the SHA-256 behind them. */
+  /** The size of the pages in use, excluding the trailing SHA-256 checksum. */
   get size(): number {
     return this.#meta.pages * this.#pageSize;
   }
@@ -121,12 +125,12 @@ export class DatabaseReader implements Disposable {
     return Array.from(this.#elements(this.#meta.root), ({ key }) => key.toString());
   }
 
-  /** The content of a bucket, sorted by key; nothing when it is not there. */
+  /** Yields a bucket's pairs sorted by key, or nothing if the bucket does not exist. */
   *pairs(bucket: string): Generator<Pair> {
     for (const { key, value, flags } of this.#elements(this.#meta.root)) {
       if ((flags & bucketFlag) === 0 || key.toString() !== bucket) continue;
       const root = Number(value.readBigUInt64LE());
-      // A small bucket lies in its value, behind the two numbers of its head.
+      // A small bucket is stored inline in its value, after a header of two 64-bit numbers.
       if (root === 0) yield* this.#elementsOf(value.subarray(16)).map(pairOf);
       else for (const element of this.#elements(root)) yield pairOf(element);
     }
@@ -143,7 +147,7 @@ export class DatabaseReader implements Disposable {
     return undefined;
   }
 
-  /** The leaves below a page. Damaged pages may lead in a circle. */
+  /** Yields the leaf elements under a page. Guards against cycles in a damaged file. */
   *#elements(root: number): Generator<Element> {
     const left = [root];
     let pagesLeft = this.#meta.pages;
@@ -185,7 +189,7 @@ export class DatabaseReader implements Disposable {
     });
   }
 
-  /** A write of one of the two may have been cut off; the other one is whole then. */
+  /** Checks both meta pages, because an interrupted write may have left one of them invalid. */
   #newestMeta(): Meta {
     const metas = [0, 1].flatMap((id) => {
       const offset = id * this.#pageSize + pageHeadSize;
@@ -202,7 +206,7 @@ export class DatabaseReader implements Disposable {
     return newest;
   }
 
-  /** Only snapshots end with a SHA-256. */
+  /** Only snapshots end with a SHA-256 checksum. */
   #checkHash(): void {
     if (this.#size % 512 !== 32) return;
     const hash = createHash('sha256');

@@ -1,5 +1,5 @@
-// The content of the buckets of etcd's database: every revision of every key, leases, and how far the log is
-// applied.
+// Encodes and decodes the records in the buckets of etcd's database: key revisions, leases,
+// members, auth data and the applied index.
 import type { AuthData, KeyValue } from '@corral/mvcc';
 import type { MessageOf } from '../wire/message-type.js';
 import { MessageType } from '../wire/message-type.js';
@@ -10,11 +10,12 @@ import type { Pair } from './layout.js';
 import { DatabaseError } from './layout.js';
 
 /**
- * A key as one revision left it. A deletion has only key and mod revision. The empty key is the marker with which
- * `snapshot restore --bump-revision` advances the revision; it has only a mod revision.
+ * A key's state at one revision. A deletion has only the key and the mod revision. The empty key is
+ * the marker with which `snapshot restore --bump-revision` advances the revision, and it has only a
+ * mod revision.
  */
 export type StoredRevision = {
-  /** Which change of its revision it is, from 0 on. */
+  /** The zero-based position of the change within its revision. */
   readonly sub: number;
   readonly deleted: boolean;
   readonly kv: KeyValue;
@@ -25,13 +26,13 @@ const leaseRecord = new MessageType('Lease', {
   ttl: int(2, 'TTL'),
   remainingTtl: int(3, 'RemainingTTL'),
 });
-/** Times in seconds; `remainingTtl` 0: as long as `ttl`. */
+/** TTLs are in seconds. A `remainingTtl` of 0 means the full `ttl`. */
 export type StoredLease = MessageOf<typeof leaseRecord>;
 
 export type Progress = {
-  /** Revisions below it are gone; 0: none ever was. */
+  /** Revisions below this one have been compacted. 0 if there has been no compaction. */
   readonly compactRevision: number;
-  /** The last entry of the log that the data holds, and its term. */
+  /** The index of the last log entry that the data reflects. `appliedTerm` is its term. */
   readonly appliedIndex: number;
   readonly appliedTerm: number;
 };
@@ -51,7 +52,7 @@ export function revisionOf({ key, value }: Pair): StoredRevision {
   const deleted = key[17] === tombstone;
   const kv = keyValue.decode(value);
   const sub = Number(key.readBigUInt64BE(9));
-  // The value of a deletion is the key alone, and that of a marker is empty.
+  // A deletion stores only the key, and a marker stores nothing.
   const lacksRevision = deleted || value.length === 0;
   return { sub, deleted, kv: lacksRevision ? { ...kv, modRevision: mainOf(key) } : kv };
 }
@@ -64,7 +65,7 @@ export function leaseOf({ value }: Pair): StoredLease {
   return leaseRecord.decode(value);
 }
 
-/** A voter. */
+/** A voting member. */
 export type StoredMember = {
   readonly id: bigint;
   readonly name: string;
@@ -80,7 +81,10 @@ export function memberPairs(members: readonly StoredMember[]): readonly Pair[] {
   );
 }
 
-/** As etcd has it in JSON, also in its log. An id may be too large for a number. */
+/**
+ * Formats a member as JSON, as etcd does in its database and its log. The ID is spliced in because
+ * it may be too large for a JavaScript number.
+ */
 export function memberText({ id, name, peerUrls }: StoredMember): string {
   const about = JSON.stringify({ peerURLs: peerUrls, name });
   return `{"id":${id},${about.slice(1)}`;
@@ -112,14 +116,14 @@ export function progressOf(pairs: Iterable<Pair>): Progress {
     return value === undefined || value.length < 8 ? 0 : mainOf(value);
   };
   return {
-    // A compaction that was under way is taken up again.
+    // An unfinished compaction counts, because etcd resumes it.
     compactRevision: Math.max(numberOf('scheduledCompactRev'), numberOf('finishedCompactRev')),
     appliedIndex: numberOf('consistent_index'),
     appliedTerm: numberOf('term'),
   };
 }
 
-/** The content of the three buckets of users and roles. */
+/** The content of the three auth buckets. */
 export type AuthPairs = {
   readonly [bucket in 'auth' | 'authRoles' | 'authUsers']: readonly Pair[];
 };

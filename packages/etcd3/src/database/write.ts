@@ -1,5 +1,5 @@
-// Writes data as a database of etcd: the file that `etcdctl snapshot restore` takes, in chunks, so that it
-// is never in memory as a whole.
+// Writes an etcd database file that `etcdctl snapshot restore` accepts. It is produced in chunks,
+// so that it is never fully in memory.
 import { createHash } from 'node:crypto';
 import type { AuthData } from '@corral/mvcc';
 import type { Meta } from './layout.js';
@@ -10,17 +10,17 @@ import type { Progress, StoredLease, StoredMember, StoredRevision } from './reco
 import { authPairs, leasePair, memberPairs, progressPairs, revisionPair } from './records.js';
 
 export type DatabaseContent = {
-  /** In the order of their numbers. It is called twice, and has to give the same both times. */
+  /** Yields the revisions in ascending order. It is called twice and must yield the same both times. */
   readonly revisions: () => Iterable<StoredRevision>;
   readonly leases: readonly StoredLease[];
   readonly progress: Progress;
-  /** Users and roles; default none. */
+  /** Users and roles. Default: none. */
   readonly auth?: AuthData | undefined;
-  /** For the database of a member; default none, as a restore of a snapshot writes its own. */
+  /** Only needed for a member's database. Default: none, because restoring a snapshot writes its own members. */
   readonly members?: readonly StoredMember[] | undefined;
 };
 
-/** The blobs in which etcd sends a snapshot are as long. */
+/** The size of the blobs in which etcd sends a snapshot. */
 const chunkSize = 32 * 1024;
 
 export class DatabaseFile {
@@ -34,8 +34,9 @@ export class DatabaseFile {
   }
 
   /**
-   * Finds the size of the file, which its first page has to name: `pagesMax` pages at a time, so that a
-   * server can do other work in between. True: it is known.
+   * Computes the file's size, which its first page must state. Each call lays out at most
+   * `pagesMax` pages, so that a server can do other work in between. Returns true once the size is
+   * known.
    */
   measure(pagesMax = Infinity): boolean {
     for (let left = pagesMax; left > 0 && this.#meta === undefined; left--) {
@@ -45,17 +46,20 @@ export class DatabaseFile {
     return this.#meta !== undefined;
   }
 
-  /** Bytes of all chunks. */
+  /** The total size of all chunks, including the checksum. */
   get size(): number {
     return this.databaseBytes + 32;
   }
 
-  /** The same without the SHA-256 behind the database. */
+  /** The size without the trailing SHA-256 checksum. */
   get databaseBytes(): number {
     return this.#measured().pages * pageSize;
   }
 
-  /** The file, in chunks of 32 KiB, and as the last one the SHA-256 of all others, which a member's database lacks. */
+  /**
+   * Yields the file in 32 KiB chunks, followed by their SHA-256 checksum. A member's database file
+   * omits that last chunk.
+   */
   *chunks(): Generator<Buffer> {
     const meta = this.#measured();
     const hash = createHash('sha256');
@@ -92,7 +96,7 @@ export class DatabaseFile {
 
 const noAuth = { auth: [], authRoles: [], authUsers: [] };
 
-/** Sorted by name. */
+/** Returns the buckets sorted by name. */
 function bucketsOf(content: DatabaseContent): readonly Bucket[] {
   const { revisions, leases, progress, auth, members = [] } = content;
   const { auth: settings, authRoles, authUsers } = auth === undefined ? noAuth : authPairs(auth);

@@ -1,14 +1,14 @@
-// Bytes as base64. As etcd, it takes both alphabets, and text with or without its padding.
+// Base64 encoding. Like etcd, the decoder accepts both alphabets, with or without padding.
 
 const standard = /^[A-Za-z0-9+/]*={0,2}$/;
 const forUrls = /^[A-Za-z0-9_-]*={0,2}$/;
 
-/** The bytes as latin1 text; undefined: it is no base64. */
+/** Returns the bytes as a latin1 string, or undefined if the text is not base64. */
 export function readBase64(text: string): string | undefined {
   const hasLines = text.includes('\n') || text.includes('\r');
   const letters = hasLines ? text.replace(/[\r\n]/g, '') : text;
   if (!standard.test(letters) && !forUrls.test(letters)) return undefined;
-  // Line ends count for whether padding is due, as in Go.
+  // As in Go, line breaks count toward the length that decides whether padding is expected.
   const isPadded = text.length % 4 === 0;
   const isWhole = isPadded
     ? letters.length % 4 === 0

@@ -1,11 +1,12 @@
-// Whole numbers as protobuf's JSON takes them: as a number or as text, and also written as 1.0 or 1e2.
+// Parses integers as protobuf's JSON mapping allows them: as numbers or strings, including forms
+// such as 1.0 and 1e2.
 
 const plain = /^-?(?:0|[1-9]\d*)$/;
 const number = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
-/** The greatest number of 64 bits has so many. */
+/** The number of digits in the largest 64-bit integer. */
 const digitsMax = 20;
 
-/** Undefined: that is no whole number. */
+/** Returns undefined if the text is not an integer or has too many digits. */
 export function readInteger(text: string): bigint | undefined {
   if (plain.test(text)) return text.length > digitsMax ? undefined : BigInt(text);
   const [found, sign, whole = '', fraction = '', power = '0'] = number.exec(text) ?? [];
@@ -19,7 +20,7 @@ export function readInteger(text: string): bigint | undefined {
   return value === undefined ? undefined : BigInt(`${sign}${value}`);
 }
 
-/** Undefined: some of the last digits are no zeros. */
+/** Returns undefined unless the last `count` digits are all zeros. */
 function withoutZeros(digits: string, count: number): string | undefined {
   const kept = digits.slice(0, -count);
   return kept !== '' && /^0*$/.test(digits.slice(-count)) ? kept : undefined;

@@ -1,14 +1,17 @@
-// Goes through JSON text value by value, with no object in between. Text that is no JSON is refused in the words of
-// Go's parser; numbers keep their digits, since ids have 64 bits.
+// A pull parser that walks JSON text without building objects. Syntax errors have the messages of
+// Go's parser. Numbers are returned as text, because IDs need all 64 bits.
 
-/** JSON that is no such message. A server answers with `code` and `message`, as etcd does. */
+/**
+ * The JSON is invalid or does not match the message type. Like etcd, a server responds with `code`
+ * and `message`.
+ */
 export class JsonError extends Error {
   override readonly name = 'JsonError';
-  /** The code of gRPC for an invalid argument. */
+  /** The gRPC code InvalidArgument. */
   readonly code = 3;
 }
 
-/** How many objects and lists may lie within each other. */
+/** Maximum nesting depth of objects and arrays. */
 const depthMax = 1_000;
 
 const digits = /\d*/y;
@@ -24,7 +27,7 @@ export class JsonCursor {
     this.text = text;
   }
 
-  /** Where the next character is that is no blank. */
+  /** Skips whitespace and returns the offset of the next character. */
   get at(): number {
     for (;;) {
       const code = this.text.charCodeAt(this.#at);
@@ -37,12 +40,12 @@ export class JsonCursor {
     return this.at === this.text.length;
   }
 
-  /** The first character of the next value; there has to be one. */
+  /** Returns the next character after any whitespace. Throws at the end of the text. */
   peek(): string {
     return this.text[this.at] ?? cutOff();
   }
 
-  /** Passes over a value. */
+  /** Skips one value. */
   skip(place = 'looking for beginning of value'): void {
     const first = this.peek();
     if (first === '{') this.object(() => this.skip());
@@ -52,7 +55,7 @@ export class JsonCursor {
     else this.word(place);
   }
 
-  /** Goes through an object, which begins here. `onMember` takes the value; `at` is where its name begins. */
+  /** Reads the object at the cursor. `onMember` must consume each value. */
   object(member: (name: string, at: number) => void): void {
     this.#enter();
     if (this.peek() !== '}') {
@@ -72,7 +75,7 @@ export class JsonCursor {
     this.#leave();
   }
 
-  /** Goes through a list, which begins here. */
+  /** Reads the array at the cursor. `onElement` must consume each element. */
   list(element: () => void): void {
     this.#enter();
     if (this.peek() !== ']') {
@@ -87,7 +90,6 @@ export class JsonCursor {
     this.#leave();
   }
 
-  /** The text that begins here. */
   string(): string {
     const begin = ++this.#at;
     this.#pass(plainText);
@@ -102,7 +104,7 @@ export class JsonCursor {
     return JSON.parse(this.text.slice(begin - 1, this.#at)) as string;
   }
 
-  /** The number that begins here, as it is written. */
+  /** Returns the number at the cursor as it is written. */
   number(): string {
     const begin = this.#at;
     if (this.#here() === '-') this.#at++;
@@ -120,7 +122,7 @@ export class JsonCursor {
     return this.text.slice(begin, this.#at);
   }
 
-  /** `true`, `false` or `null`. `context` says what is missing when none of them begins here. */
+  /** Reads `true`, `false` or `null`. `context` completes the error message if there is none. */
   word(place = 'looking for beginning of value'): string {
     const word = words[this.peek()] ?? this.#refuse(place);
     for (const letter of word) {
@@ -130,31 +132,31 @@ export class JsonCursor {
     return word;
   }
 
-  /** Throws what Go says of the character here. */
+  /** Throws Go's error for the character at the cursor. */
   #refuse(place: string): never {
     const character = String.fromCodePoint(this.text.codePointAt(this.#at) ?? cutOff());
     throw new JsonError(`invalid character ${quoted(character)} ${place}`);
   }
 
-  /** The value that begins here; there has to be one. */
+  /** Returns the character at the cursor. Throws at the end of the text. */
   #here(): string {
     return this.text[this.#at] ?? cutOff();
   }
 
-  /** Over all that is like this, which may be nothing. */
+  /** Advances past the match of a sticky pattern, which may be empty. */
   #pass(pattern: RegExp): void {
     pattern.lastIndex = this.#at;
     pattern.test(this.text);
     this.#at = pattern.lastIndex;
   }
 
-  /** Over the opening brace or bracket. */
+  /** Consumes an opening brace or bracket. */
   #enter(): void {
     if (++this.#depth > depthMax) throw new JsonError('exceeded max depth');
     this.#at++;
   }
 
-  /** Over the closing one. */
+  /** Consumes a closing brace or bracket. */
   #leave(): void {
     this.#at++;
     this.#depth--;

@@ -1,5 +1,5 @@
-// Writes a long message as JSON piece by piece, so that a list of many keys neither becomes one text nor takes
-// one turn of the event loop.
+// Writes a large message as JSON in chunks, so that a long list of keys neither becomes one huge
+// string nor blocks the event loop.
 import { layoutOf } from '../wire/codec.js';
 import type { MessageTable } from '../wire/field.js';
 import type { MessageType, Sparse } from '../wire/message-type.js';
@@ -13,8 +13,8 @@ const partLength = 64 * 1024;
 type Parts = Generator<string, undefined, undefined>;
 
 /**
- * Pieces of some 64 KiB, which joined are what `writeJson` gives. The message may not change until the last
- * one. Undefined: short enough for `writeJson`.
+ * Yields the output of `writeJson` in chunks of about 64 KiB. The message must not change until the
+ * last chunk. Returns undefined if the message is small enough for `writeJson`.
  */
 export function writeJsonInParts<T extends object>(
   type: MessageType<T>,
@@ -23,7 +23,7 @@ export function writeJsonInParts<T extends object>(
   return isShort(type, message) ? undefined : jsonInParts(type, message);
 }
 
-/** The same for `writeJsonResult`. */
+/** Like `writeJsonInParts`, but for `writeJsonResult`. */
 export function writeJsonResultInParts<T extends object>(
   type: MessageType<T>,
   message: Sparse<T>,
@@ -59,7 +59,7 @@ function* textsOf(
   style: Style,
 ): Generator<string, void, undefined> {
   const values = message as Readonly<Record<string, unknown>>;
-  // The first member has the brace where others have their comma.
+  // The first member is preceded by the brace, and the others by a comma.
   let opening = '{';
   for (const member of membersOf(table)) {
     const { name, field, label } = member;

@@ -1,6 +1,7 @@
-// Turns JSON into messages by their tables, as etcd's gateway reads requests: names as in the .proto files or in
-// camel case, 64-bit numbers as numbers or text, enums by name or number, null as absent. JSON that is no such
-// message is refused in the words of Go's protobuf, with its place.
+// Decodes JSON into messages, as etcd's gateway reads requests. It accepts field names as in the
+// .proto files or in camel case, 64-bit integers as numbers or strings, enums by name or number,
+// and null for an absent field. JSON that does not match the message is rejected with the error
+// text and position that Go's protobuf reports.
 import { isUtf8 } from 'node:buffer';
 import { StringDecoder } from 'node:string_decoder';
 import type { Failure } from '../messages/errors.js';
@@ -13,8 +14,8 @@ import { JsonCursor, JsonError, isDigit } from './parse.js';
 import { ValueEnd } from './value-end.js';
 
 /**
- * The message of a whole body. An empty one is a message of zeros, and what follows the first message
- * is left alone, as etcd does. Throws a JsonError.
+ * Decodes a complete body. As in etcd, an empty body yields a message of zero values, and anything
+ * after the first message is ignored. Throws `JsonError`.
  */
 export function readJson<T extends object>(type: MessageType<T>, body: Uint8Array | string): T {
   const text = typeof body === 'string' ? body : Buffer.from(body).toString();
@@ -26,20 +27,23 @@ export function readJson<T extends object>(type: MessageType<T>, body: Uint8Arra
     return new MessageReader(cursor, isBroken).message(type) as T;
   } catch (error) {
     if (!(error instanceof Misfit)) throw error;
-    // Text that is no JSON is refused for that first.
+    // A syntax error anywhere in the value takes precedence.
     new JsonCursor(text).skip();
     throw new JsonError(error.told(text.slice(from), from));
   }
 }
 
 export type JsonMessages<T> = {
-  /** The messages that end in this piece of the body. Throws when the first of them is none. */
+  /**
+   * Returns the messages that this chunk completes. An invalid message throws, but only after the
+   * valid ones before it have been returned.
+   */
   readonly push: (piece: Uint8Array | string) => readonly T[];
-  /** Throws when the body ends within a message, or had something else behind the last one. */
+  /** Throws if the body ended inside a message, or had invalid data after the last one. */
   readonly end: () => void;
 };
 
-/** The messages of a body that holds one after the other, while it arrives. Throws JsonErrors. */
+/** Incrementally decodes a body that holds a sequence of messages. Throws `JsonError`. */
 export function readJsonMessages<T extends object>(type: MessageType<T>): JsonMessages<T> {
   const decoder = new StringDecoder('utf8');
   const valueEnd = new ValueEnd();
@@ -58,7 +62,7 @@ export function readJsonMessages<T extends object>(type: MessageType<T>): JsonMe
         }
       } catch (error) {
         failure = error as Error;
-        // Those before it count.
+        // Return the valid messages first. The next call throws.
         if (messages.length === 0) throw error;
       }
       begun += text;
@@ -71,7 +75,10 @@ export function readJsonMessages<T extends object>(type: MessageType<T>): JsonMe
   };
 }
 
-/** One line of a stream's answer, as `writeJsonResult` and `writeJsonStreamFailure` write them, or an older etcd. */
+/**
+ * Decodes one line of a streamed response, as written by `writeJsonResult`,
+ * `writeJsonStreamFailure` or an older etcd.
+ */
 export function readJsonResult<T extends object>(
   type: MessageType<T>,
   line: string,
@@ -91,7 +98,7 @@ export function readJsonResult<T extends object>(
   return { failure: { code, message: error?.message ?? line } };
 }
 
-/** `grpc_code` until etcd 3.4. */
+/** etcd 3.4 and earlier use `grpc_code`. */
 type FailureInJson = {
   readonly code?: number;
   readonly grpc_code?: number;
@@ -106,7 +113,7 @@ type Known = {
 };
 const fieldsOfTables = new WeakMap<MessageTable, ReadonlyMap<string, Known>>();
 
-/** By both names. */
+/** Indexes a message's fields by both their .proto and their camel case names. */
 function fieldsOf(table: MessageTable): ReadonlyMap<string, Known> {
   const before = fieldsOfTables.get(table);
   if (before !== undefined) return before;
@@ -122,7 +129,7 @@ function fieldsOf(table: MessageTable): ReadonlyMap<string, Known> {
   return fields;
 }
 
-/** The names that etcd's files give to a choice of fields, by message. */
+/** The name of each message's oneof in etcd's .proto files. */
 const oneofNames: Readonly<Record<string, string>> = {
   Compare: 'target_union',
   RequestOp: 'request',
@@ -132,7 +139,7 @@ const oneofNames: Readonly<Record<string, string>> = {
 
 class MessageReader {
   readonly #cursor: JsonCursor;
-  /** The text had bytes that are no UTF-8, which are U+FFFD in it. */
+  /** Whether the input had invalid UTF-8, which appears as U+FFFD in the text. */
   readonly #isBroken: boolean;
 
   constructor(cursor: JsonCursor, isBroken: boolean) {
@@ -169,7 +176,7 @@ class MessageReader {
     return message;
   }
 
-  /** Passes over an unknown value. */
+  /** Skips the value of an unknown field, but still rejects invalid text in it. */
   #pass(): void {
     const from = this.#cursor.at;
     this.#cursor.skip();
@@ -195,7 +202,7 @@ class MessageReader {
     throw new Misfit(at, (raw) => `invalid value for ${kind} field ${jsonName}: ${raw}`);
   }
 
-  /** Undefined: the value here is none of the field's. */
+  /** Returns undefined if the value at the cursor is invalid for the field. */
   #scalar(field: Field): unknown {
     switch (field.kind) {
       case 'int':
@@ -218,7 +225,7 @@ class MessageReader {
         return this.#text();
       case 'enum': {
         const name = this.#text();
-        // An unknown name counts as the first one.
+        // An unknown name yields the first enum value.
         if (name !== undefined) return Math.max(0, field.names?.indexOf(name) ?? 0);
         return asNumber(this.#integer(-(2n ** 31n), 2n ** 31n));
       }
@@ -227,7 +234,7 @@ class MessageReader {
     }
   }
 
-  /** Undefined: here is something else. */
+  /** Returns undefined if the value at the cursor is not a string. */
   #text(): string | undefined {
     if (this.#cursor.peek() !== '"') return undefined;
     const { at } = this.#cursor;
@@ -265,10 +272,13 @@ const protoKinds: Readonly<Record<Field['kind'], string>> = {
   message: 'message',
 };
 
-/** Undefined: Go's parser wants more text than there is. */
+/**
+ * Builds an error message from the offending token and the text from there on. Returns undefined if
+ * Go's parser would report an unexpected EOF.
+ */
 type Words = (raw: string, rest: string) => string | undefined;
 
-/** Valid JSON that does not fit the message, and where. `words` get what is written there, and all that follows. */
+/** Valid JSON that does not match the message type, with the offset of the mismatch. */
 class Misfit extends Error {
   readonly #at: number;
   readonly #words: Words;
@@ -281,7 +291,10 @@ class Misfit extends Error {
     this.#isSyntax = isSyntax;
   }
 
-  /** `text` begins at `from`. The blank after the colon is the one that etcd's build has. */
+  /**
+   * Formats the error for `text`, which begins at offset `start`. The non-breaking space after
+   * "proto:" matches etcd's build.
+   */
   told(text: string, from: number): string {
     const lines = text.slice(0, this.#at - from).split('\n');
     const place = `(line ${lines.length}:${Array.from(lines.at(-1) ?? '').length + 1})`;
@@ -307,11 +320,11 @@ function brokenText(at: number): Misfit {
   return new Misfit(at, () => 'invalid UTF-8 in string', true);
 }
 
-/** Behind an even number of backslashes, and without its other half. */
+/** Matches a surrogate escape that lacks its partner and follows an even number of backslashes. */
 const halfEscape =
   /(?<!\\)(?:\\\\)*\\u(?:d[89ab][\da-f]{2}(?!\\ud[c-f])|(?<!\\ud[89ab][\da-f]{2}\\u)d[c-f][\da-f]{2})/i;
 
-/** Half of a character that takes two escape codes. Go names the six characters behind it. */
+/** The error for an unpaired surrogate escape. Go quotes the six characters that follow it. */
 function halfCharacter(at: number): Misfit {
   const words: Words = (_raw, rest) => {
     const [half = ''] = halfEscape.exec(rest) ?? [];

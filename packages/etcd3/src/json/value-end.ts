@@ -1,4 +1,4 @@
-// Finds where a JSON value ends in text that comes in pieces, looking at each character once.
+// Finds the end of a JSON value in text that arrives in chunks, scanning each character once.
 
 const quote = 34;
 const backslash = 92;
@@ -9,8 +9,9 @@ export class ValueEnd {
   #escaped = false;
 
   /**
-   * Where the value ends that earlier pieces may have begun; undefined: not in this piece. The next call
-   * takes the text from there on. Text that begins no object ends at once: the parser says what is wrong.
+   * Returns the offset at which the value ends, which earlier chunks may have started, or undefined
+   * if it does not end in this chunk. The next call takes the text from that offset on. Text that
+   * does not start an object or array ends at once, so that the parser can report the error.
    */
   find(text: string): number | undefined {
     for (let at = 0; at < text.length; at++) {

@@ -1,13 +1,13 @@
-// Writes messages as JSON by their tables, byte for byte as etcd's gateway: names of the .proto files, 64-bit
-// numbers as text, enums by name, and no field that is zero. An answer has a blank behind each comma; the lines of a
-// stream have none, and are safe within a page.
+// Encodes messages as JSON, byte for byte like etcd's gateway: field names from the .proto files,
+// 64-bit integers as strings, enums by name, and zero values omitted. A unary response has a space
+// after each comma. Stream lines have none, and are HTML-safe.
 import type { Failure } from '../messages/errors.js';
 import type { MessageType, Sparse } from '../wire/message-type.js';
 import type { Field, MessageTable } from '../wire/field.js';
 import { protoNameOf } from '../wire/field.js';
 import { writeBase64 } from './base64.js';
 
-/** How text and commas are written. */
+/** How commas and strings are written. */
 export type Style = { readonly comma: string; readonly quoted: (text: string) => string };
 
 export const answerStyle: Style = { comma: ', ', quoted: (text) => JSON.stringify(text) };
@@ -24,7 +24,7 @@ export function writeJson<T extends object>(type: MessageType<T>, message: Spars
   return objectOf(type, message, answerStyle);
 }
 
-/** One message of a stream, with its line end. */
+/** Encodes one message of a stream, including its newline. */
 export function writeJsonResult<T extends object>(
   type: MessageType<T>,
   message: Sparse<T>,
@@ -32,12 +32,12 @@ export function writeJsonResult<T extends object>(
   return `{"result":${objectOf(type, message, lineStyle)}}\n`;
 }
 
-/** The body that says why a call failed; `httpStatusOf` has its status. */
+/** Encodes the body of an error response. `httpStatusOf` gives its status. */
 export function writeJsonFailure(failure: Failure): string {
   return failureIn(failure, answerStyle);
 }
 
-/** The last line of a stream that fails, which may be its only one. */
+/** Encodes the last line of a failed stream, which may be its only line. */
 export function writeJsonStreamFailure(failure: Failure): string {
   return `{"error":${failureIn(failure, lineStyle)}}\n`;
 }
@@ -63,7 +63,7 @@ const httpStatuses: Readonly<Record<number, readonly [status: number, text: stri
   16: [401, 'Unauthorized'],
 };
 
-/** The HTTP status for a code of gRPC. */
+/** Maps a gRPC status code to an HTTP status. */
 export function httpStatusOf(code: number): { readonly status: number; readonly text: string } {
   const [status, text] = httpStatuses[code] ?? [500, 'Internal Server Error'];
   return { status, text };
@@ -90,7 +90,7 @@ function objectOf(table: MessageTable, message: object, style: Style): string {
   return `{${json.slice(style.comma.length)}}`;
 }
 
-/** With a comma in front of it, or nothing where the field is zero. */
+/** Formats a field with a leading comma. Returns '' if the field is omitted. */
 export function memberOf(
   { name, field, label }: Member,
   values: Readonly<Record<string, unknown>>,
@@ -136,7 +136,7 @@ export function valueOf(field: Field, value: unknown, style: Style): string {
   }
 }
 
-/** The greatest int64 is no JavaScript number; the next one would be none of Go's. */
+/** Clamps to the maximum int64, which a JavaScript number rounds up to a value that Go would reject. */
 function integerOf(value: number): string {
   return value < 2 ** 63 ? String(value) : '9223372036854775807';
 }

@@ -1,4 +1,4 @@
-// The messages of the Auth service: log-in, users, roles and their permissions.
+// The messages of the Auth service: login, users, roles and permissions.
 import type { Empty, MessageOf } from '../wire/message-type.js';
 import { MessageType } from '../wire/message-type.js';
 import { bool, bytes, enumerated, inner, list, text, uint } from '../wire/field.js';
@@ -79,7 +79,7 @@ export const permission = new MessageType('Permission', {
   key: bytes(2),
   rangeEnd: bytes(3),
 });
-/** `permType`: 0 read, 1 write, 2 both. */
+/** `permType` is 0 for read, 1 for write and 2 for both. */
 export type Permission = MessageOf<typeof permission>;
 
 export const roleAddRequest = new MessageType('AuthRoleAddRequest', { name: text(1) });

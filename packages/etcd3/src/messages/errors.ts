@@ -1,7 +1,7 @@
-// The failures that etcd answers: a code of gRPC and a text, which clients compare. Names that
-// the store refuses with are names here.
+// etcd's errors, each with its gRPC code and the exact message, which clients compare. The store's
+// error names are keys of this table.
 
-/** A code of gRPC and the exact text. */
+/** A gRPC status code with its exact message. */
 export type Failure = { readonly code: number; readonly message: string };
 
 export type FailureName = keyof typeof failures;
@@ -30,7 +30,7 @@ export const failures = {
   wrongDowngradeVersionFormat: failure(3, 'wrong downgrade target version format'),
   invalidDowngradeVersion: failure(3, 'invalid downgrade target version'),
 
-  // These two are reasons of a watch that is refused: no call fails with them.
+  // These two appear only as the cancel reason of a watch, never as a call's error.
   emptyRange: { code: 3, message: 'mvcc: watcher range is empty' },
   duplicateWatchId: { code: 3, message: 'mvcc: duplicate watch ID provided on the WatchStream' },
 

@@ -1,4 +1,4 @@
-// The head of every answer.
+// The header of every response.
 import { MessageType } from '../wire/message-type.js';
 import type { MessageOf } from '../wire/message-type.js';
 import { inner, int, uid, uint } from '../wire/field.js';
@@ -10,5 +10,5 @@ export const responseHeader = new MessageType(
 );
 export type ResponseHeader = MessageOf<typeof responseHeader>;
 
-/** The first field of every answer. */
+/** The first field of every response. */
 export const header = inner(1, () => responseHeader);

@@ -1,16 +1,16 @@
-// Messages that etcd keeps to itself: the sender of a request, users and roles.
+// etcd's internal messages: the sender of a request, users and roles.
 import type { AuthData, Role, User } from '@corral/mvcc';
 import { MessageType } from '../wire/message-type.js';
 import { bool, bytes, inner, list, text, uint } from '../wire/field.js';
 import { permission, userAddOptions } from './auth.js';
 
-/** The user in whose name a request is in the log. */
+/** Identifies the user on whose behalf a request was logged. */
 export const requestHeader = new MessageType('RequestHeader', {
   username: text(2),
   authRevision: uint(3, 'authRevision'),
 });
 
-/** A log-in whose password was right; `simpleToken` is the first part of the token. */
+/** A login whose password was verified. `simpleToken` is the first part of the token. */
 export const internalAuthenticateRequest = new MessageType('InternalAuthenticateRequest', {
   name: text(1),
   simpleToken: text(3),
@@ -35,7 +35,7 @@ const authRecord = new MessageType('Auth', {
   roles: list(inner(4, () => roleRecord)),
 });
 
-/** All users and roles in one message, which etcd does not have. */
+/** Encodes all users and roles in one message. etcd has no such message. */
 export function encodeAuthData({ enabled, revision, users, roles }: AuthData): Buffer {
   return authRecord.encode({
     enabled,

@@ -1,5 +1,5 @@
-// The messages of the KV service. Requests are those that the store takes; its answers may be encoded
-// as they are, and decode to objects whose header says in full who answered.
+// The messages of the KV service. Requests decode to the store's request types. The store's
+// responses can be encoded as they are, and decode to objects with a full response header.
 import type {
   Compare,
   DeleteRangeRequest,
@@ -44,7 +44,7 @@ export const event = new MessageType<Sent<Event>>('Event', {
   kv: inner(2, () => keyValue),
   prevKv: inner(3, () => keyValue),
 });
-/** An event as it comes over the wire, where `kv` may be absent. */
+/** A decoded event, whose `kv` may be absent. */
 type Sent<E extends Event> = Omit<E, 'kv'> & { readonly kv: KeyValue | undefined };
 
 export const rangeRequest = new MessageType<RangeRequest>(

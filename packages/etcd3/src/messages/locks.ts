@@ -1,5 +1,5 @@
-// The messages of the Lock and Election services. A lock is held as long as its key exists; `rev` is the
-// revision in which the leader's key was made.
+// The messages of the Lock and Election services. A lock is held as long as its key exists. `rev`
+// is the revision at which the leader's key was created.
 import type { MessageOf } from '../wire/message-type.js';
 import { MessageType } from '../wire/message-type.js';
 import { bytes, id, inner, int } from '../wire/field.js';

@@ -1,4 +1,4 @@
-// The calls of etcd's v3 API: where they are found over gRPC and in the JSON gateway, and their messages.
+// The calls of etcd's v3 API, with their gRPC paths, JSON gateway paths and message types.
 import type { MessageType } from '../wire/message-type.js';
 import * as auth from './auth.js';
 import * as cluster from './cluster.js';
@@ -9,13 +9,13 @@ import * as maintenance from './maintenance.js';
 import * as watch from './watch.js';
 
 export type Rpc<Request extends object, Response extends object> = {
-  /** `/etcdserverpb.KV/Range` */
+  /** The gRPC path, such as `/etcdserverpb.KV/Range`. */
   readonly path: string;
-  /** `/v3/kv/range`, and the same below `/v3beta`. */
+  /** The gateway paths, such as `/v3/kv/range` and `/v3beta/kv/range`. */
   readonly gatewayPaths: readonly string[];
   readonly request: MessageType<Request>;
   readonly response: MessageType<Response>;
-  /** Which side may send any number of messages. */
+  /** Which sides stream messages. */
   readonly streams: Streams;
 };
 
@@ -259,14 +259,14 @@ export const rpcs = {
 
 export type RpcName = keyof typeof rpcs;
 
-/** The call that a path of the JSON gateway means. */
+/** Maps each JSON gateway path to its call. */
 export const rpcOfGatewayPath: ReadonlyMap<string, RpcName> = new Map(
   (Object.keys(rpcs) as RpcName[]).flatMap((name) =>
     rpcs[name].gatewayPaths.map((path) => [path, name] as const),
   ),
 );
 
-/** `method` names its package unless that is the one of nearly all. */
+/** `method` may omit its package if that is etcdserverpb. `gatewayPaths` is a space-separated list. */
 function rpc<Request extends object, Response extends object>(
   method: string,
   gatewayPaths: string,

@@ -20,7 +20,7 @@ export type WatchCreateRequest = MessageOf<typeof watchCreateRequest>;
 const watchCancelRequest = new MessageType('WatchCancelRequest', { watchId: int(1) });
 const watchProgressRequest = new MessageType<Empty>('WatchProgressRequest', {});
 
-/** One of them; none is a request to do nothing. */
+/** At most one field is set. An empty request does nothing. */
 export const watchRequest = new MessageType('WatchRequest', {
   createRequest: choice(1, () => watchCreateRequest),
   cancelRequest: choice(2, () => watchCancelRequest),

@@ -1,7 +1,10 @@
-// Turns a table of a message into a decoder and an encoder: each field becomes a pair of closures,
-// made when the message is first used. npm's protobufjs has Buffers and Longs where the store has texts and
-// numbers: with the conversion it takes 1.5 times as long to write a put or a range of 1,000 keys, and 1.3
-// times as long to read them (../../bench/protobuf-bench.js, Node 20). Nor has it etcd's words for errors.
+// Compiles a message's field table into a protobuf decoder and encoder. Each field becomes a pair
+// of closures, created on the message's first use.
+//
+// protobufjs is not used because it yields Buffers and Longs where the store has strings and
+// numbers. With that conversion, it takes 1.5 times as long to write a put or a range of 1,000
+// keys, and 1.3 times as long to read them (../../bench/protobuf-bench.js, Node 20). It also lacks
+// etcd's error messages.
 import type { Field, MessageTable } from './field.js';
 import { protoNameOf } from './field.js';
 import { WireError, WireReader } from './reader.js';
@@ -12,9 +15,9 @@ export type Codec = {
   readonly encode: (value: object) => Buffer;
 };
 
-/** A transaction within a transaction takes two; etcd allows 128 operations. */
+/** Each nested transaction takes two levels, and etcd allows 128 operations. */
 const depthMax = 1_000;
-/** The one of all messages, as each is written in one go. */
+/** Shared by all messages, which is safe because encoding is synchronous. */
 export const writer = new WireWriter();
 
 export type Fields = Record<string, unknown>;
@@ -22,16 +25,16 @@ export type Fields = Record<string, unknown>;
 export type Slot = {
   readonly name: string;
   readonly field: Field;
-  /** Field number and wire type as they go before a value. */
+  /** The field number and wire type, as they precede a value. */
   readonly tag: number;
   readonly wireType: number;
   readonly read: (reader: WireReader, before: unknown) => unknown;
   readonly write: (value: unknown) => void;
-  /** The layout of a message within the message. */
+  /** The layout of a nested message. */
   readonly inner?: Layout;
-  /** It is a message that may come in parts. */
+  /** True for a nested message whose repeated occurrences on the wire are merged. */
   readonly joins: boolean;
-  /** Other members of its oneof, which end when this one comes. */
+  /** The other fields of the same oneof, which are cleared when this one is decoded. */
   readonly rivals: readonly Slot[];
 };
 
@@ -65,7 +68,7 @@ export function layoutOf(table: MessageTable): Layout {
   const slots: Slot[] = [];
   const byNumber: Slot[] = [];
   const layout = { table, slots, byNumber };
-  // Before its fields: one of them may hold the same message again.
+  // Register the layout before its fields, because a message may contain itself.
   layouts.set(table, layout);
   for (const [name, field] of Object.entries(table.fields)) {
     const wireType = ['bytes', 'text', 'message'].includes(field.kind) ? 2 : 0;
@@ -123,7 +126,7 @@ function messageCodec(field: Field): Pick<Slot, 'read' | 'write' | 'inner'> {
       const outerEnd = reader.end;
       reader.end = reader.at + length;
       if (++reader.depth > depthMax) throw new WireError('exceeded maximum recursion depth');
-      // A message that comes in two parts is one.
+      // As protobuf requires, a second occurrence is merged into the first.
       const message = (before as Fields | undefined) ?? layout.table.blank();
       decodeInto(layout, reader, message);
       reader.depth--;
@@ -163,10 +166,10 @@ function decodeInto(layout: Layout, reader: WireReader, message: Fields): void {
   }
 }
 
-/** Lists of numbers come element by element, or as one block. */
+/** Repeated numbers may arrive one by one or packed. */
 function readElements(slot: Slot, reader: WireReader, wireType: number, message: Fields): void {
   let elements = message[slot.name] as unknown[];
-  // The empty list belongs to all messages.
+  // The default empty list is shared by all messages, so replace it.
   if (elements.length === 0) message[slot.name] = elements = [];
   if (wireType === slot.wireType) {
     elements.push(slot.read(reader, undefined));
@@ -190,14 +193,14 @@ function wrongWireType(slot: Slot, wireType: number): WireError {
   return new WireError(`proto: wrong wireType = ${wireType} for field ${goName}`);
 }
 
-/** The value of a field that does not repeat, or undefined where it is not on the wire. */
+/** Returns the value of a non-repeated field, or undefined if it is omitted on the wire. */
 export function sentValue({ name, field }: Slot, message: Fields): unknown {
   const value = message[name];
   if (field.target === undefined) return value === field.zero ? undefined : value;
   return field.target === (message['target'] ?? 0) ? (value ?? field.zero) : undefined;
 }
 
-/** Writes the slots from `start` to `end`, the last one first, as the writer goes. */
+/** Writes the slots from `start` to `end` in reverse order, because the writer works backward. */
 export function writeFields(
   { slots }: Layout,
   message: Fields,

@@ -1,10 +1,11 @@
-// The words in which tables of messages are written. A field has a number, a kind, and the name of
-// etcd's .proto file where that is not its own name with underscores.
+// The builders for message field tables. A field has a number and a kind. It also has a `protoName`
+// if its name in etcd's .proto file is not simply the snake case form.
 
 /**
- * - `int`, `uint`: 64 bits as a number: revisions, sizes, terms
- * - `id`, `uid`: 64 bits as a bigint: leases, which may be negative; members and clusters
- * - `bytes`: latin1 text, one character a byte; `text`: UTF-8
+ * - `int`, `uint`: 64-bit integers as numbers, for revisions, sizes and terms
+ * - `id`, `uid`: 64-bit integers as bigints, for lease IDs (signed) and member and cluster IDs
+ * - `bytes`: a latin1 string with one character per byte
+ * - `text`: a UTF-8 string
  */
 export type Kind =
   | 'int'
@@ -22,23 +23,23 @@ export type Field<T = unknown> = {
   readonly number: number;
   readonly kind: Kind;
   readonly repeated: boolean;
-  /** The value of a field that is not on the wire. */
+  /** The default value, which is omitted on the wire. */
   readonly zero: T;
   readonly protoName?: string | undefined;
-  /** Names of an enum, by number. */
+  /** The names of an enum's values, by number. */
   readonly names?: readonly string[];
   readonly message?: () => MessageTable;
-  /** Its message holds one such field at most. */
+  /** Whether the field belongs to the message's oneof. */
   readonly oneof?: boolean;
-  /** It is the chosen one when `target` has this value. */
+  /** For `Compare`, the value of `target` that selects this field. */
   readonly target?: number;
 };
 
 export type MessageTable = {
   readonly name: string;
-  /** In the order of their numbers. */
+  /** In ascending order of field number. */
   readonly fields: Readonly<Record<string, Field>>;
-  /** A new object with all fields zero. */
+  /** Creates a message with all fields set to their zero values. */
   readonly blank: () => Record<string, unknown>;
 };
 
@@ -84,29 +85,29 @@ export function enumerated<N extends number = number>(
   return { number, kind: 'enum', repeated: false, zero: 0 as N, names, protoName };
 }
 
-/** A message within the message; taken late, since two of them may hold each other. */
+/** A nested message. It is passed as a function, because two messages may contain each other. */
 export function inner<T>(number: number, message: () => Of<T>): Field<T | undefined> {
   return { number, kind: 'message', repeated: false, zero: undefined, message };
 }
 
-/** A message of which the outer one holds one at most. */
+/** A nested message that belongs to a oneof. */
 export function choice<T>(number: number, message: () => Of<T>): Field<T | undefined> {
   return { ...inner(number, message), oneof: true };
 }
 
-/** Decoding puts a new list in its place. */
+/** Shared by all messages. The decoder replaces it before adding elements. */
 const none: readonly never[] = Object.freeze([]);
 
 export function list<T>(field: Field<T>): Field<readonly NonNullable<T>[]> {
   return { ...field, repeated: true, zero: none };
 }
 
-/** The value that a compare is about when its target has this number. */
+/** A field of `Compare` that applies when its `target` has this value. */
 export function whenTarget<T>(target: number, field: Field<T>): Field<T> {
   return { ...field, oneof: true, target };
 }
 
-/** `rangeEnd` is `range_end` in etcd's files. */
+/** Returns a field's name in etcd's .proto files, such as `range_end` for `rangeEnd`. */
 export function protoNameOf(name: string, field: Field): string {
   return field.protoName ?? name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }

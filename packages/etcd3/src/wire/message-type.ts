@@ -1,11 +1,11 @@
-// A message of etcd's API: its table of fields, and protobuf by that table.
+// A message type of etcd's API: its field table, and the protobuf codec derived from it.
 import type { Codec } from './codec.js';
 import { codecOf } from './codec.js';
 import type { Field, MessageTable } from './field.js';
 import type { LongMessage } from './parts.js';
 import { inParts, isShort } from './parts.js';
 
-/** A message to encode: fields that are absent are zero. */
+/** A message to encode, in which absent fields default to zero. */
 export type Sparse<T> = T extends readonly (infer E)[]
   ? readonly Sparse<E>[]
   : T extends object
@@ -19,13 +19,16 @@ export type Empty = Record<string, never>;
 export type MessageOf<M> = M extends MessageType<infer T> ? Readonly<T> : never;
 
 export class MessageType<T extends object> implements MessageTable {
-  /** As in etcd's .proto files. */
+  /** The name in etcd's .proto files. */
   readonly name: string;
   readonly fields: { readonly [K in keyof T]-?: Field<T[K]> };
   readonly blank: () => Record<string, unknown>;
   #codec: Codec | undefined;
 
-  /** `blank` says the zero fields once more, as a literal: ten times quicker, for what comes often. */
+  /**
+   * `blank` optionally repeats the zero values as an object literal, which is ten times faster for
+   * frequent messages.
+   */
   constructor(
     name: string,
     fields: { readonly [K in keyof T]-?: Field<T[K]> },
@@ -39,7 +42,7 @@ export class MessageType<T extends object> implements MessageTable {
     this.blank = (blank as (() => Record<string, unknown>) | undefined) ?? (() => ({ ...zeros }));
   }
 
-  /** A whole object; fields that the bytes lack are zero. Throws a WireError. */
+  /** Decodes a message, with absent fields set to zero. Throws `WireError`. */
   decode(bytes: Uint8Array): T {
     return (this.#codec ??= codecOf(this)).decode(bytes) as T;
   }
@@ -49,8 +52,9 @@ export class MessageType<T extends object> implements MessageTable {
   }
 
   /**
-   * For a message of any length: its bytes are made when they are asked for. Yields while it measures, so that
-   * others get their turn; the message may not change until it is sent. Undefined: short enough for `encode`.
+   * Encodes a large message lazily. The generator yields while it measures the message, so that
+   * other work can run. The message must not change until it has been sent. Returns undefined if it
+   * is small enough for `encode`.
    */
   encodeInParts(value: Sparse<T>): Generator<undefined, LongMessage, undefined> | undefined {
     return isShort(this, value) ? undefined : inParts(this, value);

@@ -1,33 +1,39 @@
-// Encodes a long message part by part. First it is measured, as the length of a message goes before its
-// fields; that gives a list of parts, none of which is written before it is asked for. So a list of a million
-// keys takes the memory of its parts, some 64 KiB each, and others get their turn all the while.
+// Encodes a large message in parts. A message's length precedes its fields, so it is measured
+// first. That yields a list of parts of about 64 KiB, each of which is encoded only on demand. A
+// list of a million keys therefore needs little extra memory, and does not block the event loop.
 import type { Fields, Layout, Slot } from './codec.js';
 import { layoutOf, sentValue, writeElements, writeFields, writer } from './codec.js';
 import type { MessageTable } from './field.js';
 import { hasLists, openSlotsOf, sizeOfFields, sizeOfValue, withLength } from './size.js';
 import { lengthOfInt } from './writer.js';
 
-/** A message whose bytes are made when they are asked for. */
+/** A message that is encoded on demand. */
 export type LongMessage = {
-  /** All its bytes. */
+  /** The total size in bytes. */
   readonly length: number;
-  /** The next bytes, at least one, until `length` bytes were given. The next call uses their memory again. */
+  /**
+   * Returns the next bytes, at least one, until `length` bytes have been returned. The next call
+   * reuses the buffer.
+   */
   readonly next: () => Uint8Array;
 };
 
 type Part = { readonly size: number; readonly write: () => void };
 
-/** With so few elements no message is long, and measuring would take a quarter of the time of encoding. */
+/**
+ * A message with at most this many list elements counts as short, because measuring it would add a
+ * quarter to the encoding time.
+ */
 const fewElements = 4;
-/** A shorter message is encoded in one go. */
+/** Messages up to this size are encoded in one go. */
 const shortBytesMax = 128 * 1024;
 const partBytesByDefault = 64 * 1024;
-/** Parts differ in length, and the next one is to fit too. */
+/** Headroom in the reused buffer, because parts vary in size. */
 const spareBytes = 4 * 1024;
-/** So many elements are measured in a turn, which takes about a millisecond. */
+/** The number of elements that are measured between yields, which takes about a millisecond. */
 const turnElements = 10_000;
 
-/** The message is so short that it needs no parts. */
+/** Whether the message is small enough to encode in one go. */
 export function isShort(table: MessageTable, message: object): boolean {
   const layout = layoutOf(table);
   return (
@@ -36,7 +42,7 @@ export function isShort(table: MessageTable, message: object): boolean {
   );
 }
 
-/** Yields while it measures. The message may not change until its last part is there. */
+/** Yields while it measures. The message must not change until its last part has been read. */
 export function* inParts(
   table: MessageTable,
   message: object,
@@ -44,7 +50,8 @@ export function* inParts(
 ): Generator<undefined, LongMessage, undefined> {
   const parts: Part[] = [];
   const length = yield* new Measure(partBytes).fields(layoutOf(table), message as Fields, parts);
-  // New memory for each part would make the collector of garbage go through the whole store.
+  // Reuse one buffer, because allocating one per part would make the garbage collector scan the
+  // whole store.
   let memory = Buffer.alloc(0);
   let at = 0;
   const next = (): Uint8Array => {
@@ -61,7 +68,7 @@ export function* inParts(
   return { length, next };
 }
 
-/** The elements of all lists; goes on to no further list when there are more than a few. */
+/** Counts the elements of all lists, and stops early once there are more than `shortElementsMax`. */
 function countElements(layout: Layout, message: Fields): number {
   let count = 0;
   for (const { name, field, inner } of openSlotsOf(layout)) {
@@ -76,7 +83,7 @@ function countElements(layout: Layout, message: Fields): number {
   return count;
 }
 
-/** The rest of `budget` bytes behind a message; below 0 as soon as that is certain. */
+/** Subtracts the message's approximate size from `budget`, and returns early once the result is negative. */
 function roomBehind(layout: Layout, message: Fields, room: number): number {
   const open = openSlotsOf(layout);
   for (const [index, slot] of layout.slots.entries()) {
@@ -104,7 +111,7 @@ class Measure {
     this.#partBytes = partBytes;
   }
 
-  /** The size of the fields; their parts go to the end of `parts`. */
+  /** Returns the size of the message's fields, and appends their parts to `parts`. */
   *fields(layout: Layout, message: Fields, parts: Part[]): Generator<undefined, number, undefined> {
     let total = 0;
     let begin = 0;
@@ -115,7 +122,7 @@ class Measure {
       begin = end + 1;
     };
     for (const slot of openSlotsOf(layout)) {
-      // Numbers are packed, and have their length before them.
+      // Repeated numbers are packed under one length prefix, so they cannot be split.
       if (slot.wireType !== 2) continue;
       addFieldsUntil(layout.slots.indexOf(slot));
       const value = slot.field.repeated ? message[slot.name] : sentValue(slot, message);
@@ -169,7 +176,7 @@ class Measure {
   }
 }
 
-/** Tag and length, which go before a message within the message. */
+/** The tag and length that precede a nested message. */
 function headOf(slot: Slot, innerSize: number): Part {
   const write = (): void => {
     writer.int(innerSize);

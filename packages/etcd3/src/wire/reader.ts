@@ -1,11 +1,11 @@
-// Reads the values of protobuf one after the other. Errors have the words of etcd's own decoder.
+// Reads protobuf values sequentially. The error messages are those of etcd's decoder.
 
-/** Bytes that are no such message. A server answers with `code` and `message`, as etcd does. */
+/** The bytes are not a valid message. Like etcd, a server responds with `code` and `message`. */
 export class WireError extends Error {
   override readonly name = 'WireError';
-  /** The code of gRPC for an internal error. */
+  /** The gRPC code Internal. */
   readonly code = 13;
-  /** For bytes that came from elsewhere than a client. */
+  /** The message without the gRPC prefix, for bytes that did not come from a client. */
   readonly reason: string;
 
   constructor(reason: string) {
@@ -14,7 +14,7 @@ export class WireError extends Error {
   }
 }
 
-/** `toString` without its look at the name of the encoding. */
+/** `latin1Slice` is `toString` without the lookup of the encoding name. */
 type QuickBuffer = Buffer & { latin1Slice: (start: number, end: number) => string };
 
 const longs = new BigInt64Array(1);
@@ -24,10 +24,10 @@ const words = new Int32Array(longs.buffer);
 export class WireReader {
   readonly bytes: Buffer;
   at = 0;
-  /** Where the message that is being read ends; it may lie within another one. */
+  /** The end offset of the current message, which may be nested. */
   end: number;
   depth = 0;
-  /** The last varint: 32 bits each, `high` with a sign. */
+  /** The two 32-bit halves of the last varint. `#high` is signed. */
   #low = 0;
   #high = 0;
 
@@ -38,7 +38,7 @@ export class WireReader {
     this.end = bytes.length;
   }
 
-  /** A field number, of which Go keeps 32 bits, times eight, and a wire type. */
+  /** Reads a tag: the field number, truncated to 32 bits as in Go, times eight plus the wire type. */
   tag(): number {
     const first = this.at < this.end ? (this.bytes[this.at] as number) : 128;
     if (first < 128) {
@@ -64,7 +64,7 @@ export class WireReader {
     return value < 0 ? value + 2 ** 64 : value;
   }
 
-  /** The lower 32 bits, as Go converts. */
+  /** Keeps the lower 32 bits, like Go's conversion. */
   uint32(): number {
     this.#varint();
     return this.#low >>> 0;
@@ -107,7 +107,7 @@ export class WireReader {
     return this.bytes.toString('utf8', this.at - length, this.at);
   }
 
-  /** The length of what follows, which lies within the message. */
+  /** Reads a length prefix, and checks that the data fits in the current message. */
   length(): number {
     const length = this.int();
     if (length < 0) throw new WireError('proto: negative length found during unmarshaling');
@@ -115,7 +115,7 @@ export class WireReader {
     return length;
   }
 
-  /** Passes the value of an unknown field, with all that a group holds. */
+  /** Skips the value of an unknown field, including the whole content of a group. */
   skip(wireType: number): void {
     let groups = 0;
     for (let type = wireType; ; type = this.tag() & 7) {
@@ -156,8 +156,8 @@ export class WireReader {
 }
 
 /**
- * The texts, bytes and inner messages of a message of any kind, by field number and without a copy.
- * Throws a WireError.
+ * Returns the length-delimited fields (strings, bytes and nested messages) of any message by field
+ * number, without copying. Throws `WireError`.
  */
 export function partsOf(message: Uint8Array): ReadonlyMap<number, Buffer> {
   const reader = new WireReader(message);

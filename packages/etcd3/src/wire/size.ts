@@ -1,16 +1,16 @@
-// How many bytes a message takes, known before one of them is written.
+// Computes the encoded size of a message without encoding it.
 import type { Fields, Layout, Slot } from './codec.js';
 import { sentValue } from './codec.js';
 import { lengthOfId, lengthOfInt } from './writer.js';
 
 const openSlots = new WeakMap<Layout, readonly Slot[]>();
 
-/** The fields that may have any number of elements, themselves or somewhere within. */
+/** Returns the slots that are repeated or contain a repeated field at any depth. */
 export function openSlotsOf(layout: Layout): readonly Slot[] {
   const known = openSlots.get(layout);
   if (known !== undefined) return known;
   const open: Slot[] = [];
-  // Before its fields, as one of them may hold the same message again.
+  // Cache the list before filling it, because a message may contain itself.
   openSlots.set(layout, open);
   for (const slot of layout.slots) {
     if (slot.field.repeated || (slot.inner !== undefined && hasLists(slot.inner))) open.push(slot);
@@ -22,7 +22,7 @@ export function hasLists(layout: Layout): boolean {
   return openSlotsOf(layout).length > 0;
 }
 
-/** The slots from `start` to `end`. */
+/** The size of the slots from `start` to `end`. */
 export function sizeOfFields(
   { slots }: Layout,
   message: Fields,
@@ -49,7 +49,7 @@ function sizeOfList(slot: Slot, elements: readonly unknown[]): number {
   return size === 0 ? 0 : lengthOfInt(slot.tag + 2) + lengthOfInt(size) + size;
 }
 
-/** Without its tag. */
+/** The size of a value without its tag. */
 export function sizeOfValue({ field, inner }: Slot, value: unknown): number {
   switch (field.kind) {
     case 'int':
@@ -71,7 +71,7 @@ export function sizeOfValue({ field, inner }: Slot, value: unknown): number {
   }
 }
 
-/** The size of what has its length before it. */
+/** Adds the size of a length prefix to `size`. */
 export function withLength(size: number): number {
   return lengthOfInt(size) + size;
 }

@@ -1,6 +1,6 @@
-// Writes protobuf from the end to the front: what a length counts is then written before the length.
+// Writes protobuf backward, so that the length of a value is known by the time its prefix is written.
 
-/** `write` without its look at the name of the encoding, which takes longer than the copy. */
+/** These methods are `write` without the lookup of the encoding name, which takes longer than the copy. */
 type QuickBuffer = Buffer & {
   latin1Write: (text: string, offset: number, length: number) => number;
   utf8Write: (text: string, offset: number, length: number) => number;
@@ -15,7 +15,7 @@ const words = new Int32Array(longs.buffer);
 
 export class WireWriter {
   #bytes = emptyBuffer(lengthAtFirst);
-  /** Begin of what is written. */
+  /** The start of the written data, which extends to the end of the buffer. */
   #at = lengthAtFirst;
 
   /** Bytes written so far. */
@@ -28,7 +28,7 @@ export class WireWriter {
     this.#at = this.#bytes.length;
   }
 
-  /** A copy of all that is written. */
+  /** Returns a copy of the written bytes. */
   copy(): Buffer {
     const length = this.length;
     const copy = Buffer.allocUnsafe(length);
@@ -36,7 +36,7 @@ export class WireWriter {
     return copy;
   }
 
-  /** Fills `target` with what `write` writes, which has just its length. */
+  /** Runs `write` with `target` as the buffer. Throws unless the output fills it exactly. */
   fill(target: Buffer, write: () => void): void {
     const kept = this.#bytes;
     this.#bytes = target as QuickBuffer;
@@ -58,7 +58,8 @@ export class WireWriter {
     } else if (value < 2 ** 63) {
       this.#varint(value >>> 0, Math.floor(value / 0x1_0000_0000) >>> 0);
     } else {
-      // The greatest int64 is no JavaScript number; the next one would turn negative.
+      // Clamp to the maximum int64. As a JavaScript number it rounds up to 2^63, which would turn
+      // negative.
       this.#varint(0xffff_ffff, 0x7fff_ffff);
     }
   }
@@ -84,7 +85,7 @@ export class WireWriter {
     this.int(length);
   }
 
-  /** `low` and `high` without signs. */
+  /** `low` and `high` are unsigned. */
   #varint(low: number, high: number): void {
     const length = high === 0 ? lengthOf(low) : lengthOfHigh(high);
     if (this.#at < length) this.#grow(length);
@@ -111,7 +112,7 @@ function emptyBuffer(length: number): QuickBuffer {
   return Buffer.allocUnsafeSlow(length) as QuickBuffer;
 }
 
-/** How many bytes `int` writes. */
+/** The number of bytes that `int` writes. */
 export function lengthOfInt(value: number): number {
   if (value >= 0 && value < 128) return 1;
   if (!(value < 2 ** 63)) return 9;
@@ -119,7 +120,7 @@ export function lengthOfInt(value: number): number {
   return high === 0 ? lengthOf(value >>> 0) : lengthOfHigh(high);
 }
 
-/** How many bytes `id` writes. */
+/** The number of bytes that `id` writes. */
 export function lengthOfId(value: bigint): number {
   longs[0] = value;
   const high = (words[1] as number) >>> 0;
@@ -131,6 +132,6 @@ function lengthOf(low: number): number {
 }
 
 function lengthOfHigh(high: number): number {
-  // 35 bits fit five bytes, of which three are above the lower 32.
+  // Five bytes hold 35 bits, which includes the lowest three bits of `high`.
   return high < 8 ? 5 : Math.ceil((64 - Math.clz32(high)) / 7);
 }

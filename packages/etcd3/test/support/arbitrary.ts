@@ -1,10 +1,10 @@
-// Random messages of any type, drawn from its table of fields.
+// Generates random messages of any type from its field table.
 import fc from 'fast-check';
 import type { Field, MessageTable } from '../../src/wire/field.js';
 
 type Message = Record<string, unknown>;
 
-/** `depth`: how many messages may lie within each other. */
+/** `depth` limits the nesting of messages. */
 export function messageOf(table: MessageTable, depth = 4): fc.Arbitrary<Message> {
   const entries = Object.entries(table.fields);
   const chosen = entries.filter(([, field]) => field.oneof === true).map(([name]) => name);

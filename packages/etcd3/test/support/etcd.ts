@@ -1,4 +1,4 @@
-// A real etcd on loopback, where one is installed, and calls to it over gRPC and its JSON gateway.
+// Starts a real etcd on loopback, if one is installed, and calls it over gRPC and its JSON gateway.
 import { spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
 
-/** Without settings that a developer may have for etcd, and without the programs of this repository. */
+/** Excludes the developer's etcd settings and this repository's own programs. */
 const env = {
   PATH: (process.env['PATH'] ?? '')
     .split(':')
@@ -19,12 +19,12 @@ const env = {
   ETCDCTL_API: '3',
 };
 
-/** Why no real etcd can be asked, or undefined. */
+/** Undefined if a real etcd and etcdctl are installed. */
 export const noEtcd = ['etcd --version', 'etcdctl version']
   .filter((command) => spawnSync(command, { shell: true, env }).status !== 0)
   .map((command) => `no program "${command.split(' ')[0] ?? ''}" is installed`)[0];
 
-/** The output of the real etcdctl; throws when it fails. */
+/** Runs the real etcdctl and returns its output. Throws if it fails. */
 export function etcdctl(...words: readonly string[]): string {
   const { status, stdout, stderr } = spawnSync('etcdctl', words, { env, encoding: 'utf8' });
   if (status !== 0) throw new Error(`etcdctl ${words.join(' ')}: ${stderr}`);
@@ -50,7 +50,7 @@ export class RealEtcd implements AsyncDisposable {
     this.#session = connect(url);
   }
 
-  /** `dataDir`: one that is there already. */
+  /** `dataDir` is an existing data directory to use instead of a new one. */
   static async start(dataDir?: string): Promise<RealEtcd> {
     const folder = mkdtempSync(join(tmpdir(), 'etcd3-'));
     const [client = 0, peer = 0] = await freePorts(2);
@@ -76,13 +76,13 @@ export class RealEtcd implements AsyncDisposable {
     return new RealEtcd(url, child, folder);
   }
 
-  /** Answers of a gateway path, as text. */
+  /** Posts to a gateway path and returns the response. */
   async json(path: string, body: string): Promise<{ status: number; text: string }> {
     const response = await fetch(this.url + path, { method: 'POST', body });
     return { status: response.status, text: await response.text() };
   }
 
-  /** A call with one message, and all that comes back. */
+  /** Sends one request message, and returns the status and all response messages. */
   async grpc(path: string, request: Uint8Array): Promise<GrpcAnswer> {
     const stream = this.#session.request({
       ':method': 'POST',

@@ -1,4 +1,4 @@
-// All messages that the package knows, by their exports and by the table of calls.
+// All message types of the package, collected from its exports and from `rpcs`.
 import * as etcd3 from '../../src/index.js';
 import { MessageType, rpcs } from '../../src/index.js';
 

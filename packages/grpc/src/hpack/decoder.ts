@@ -1,12 +1,12 @@
-// Reads header blocks (RFC 7541). One decoder follows all blocks of a connection, in their order: each may
-// add fields to the table that later ones refer to.
+// Decodes HPACK header blocks (RFC 7541). One decoder must see all blocks of a connection in order,
+// because each may add table entries that later blocks refer to.
 import { decodeHuffman } from './huffman.js';
 import { staticTable } from './static-table.js';
 import type { HeaderField } from './static-table.js';
 
-/** The peer's compression cannot be followed any further, so the connection is lost. */
+/** A header block cannot be decoded. The table is then out of sync, so the connection must close. */
 export class HpackError extends Error {
-  /** The block is not wrong, but more than is taken. */
+  /** Whether the block is valid but exceeds the size limit. */
   readonly isTooLarge: boolean;
 
   constructor(message: string, isTooLarge = false) {
@@ -18,20 +18,23 @@ export class HpackError extends Error {
 
 const unsoundName = /[^!-@[-~]|^$/;
 const unsoundValue = /[\0\r\n]/;
-/** The size of a field beside its texts. */
+/** The size that HPACK adds to each field's name and value. */
 const fieldOverhead = 32;
 
 export class HpackDecoder {
-  /** Grows whenever the table changes: the same block means the same fields as long as it does not. */
+  /**
+   * Incremented whenever the table changes. While it stays the same, identical blocks decode to
+   * identical fields.
+   */
   changes = 0;
   readonly #tableBytesMax: number;
   readonly #listBytesMax: number;
-  /** Oldest first; those before `#first` are gone. */
+  /** The dynamic table, oldest first. Entries before `#first` have been evicted. */
   #entries: (HeaderField | undefined)[] = [];
   #first = 0;
   #bytes = 0;
   #bytesMax: number;
-  /** Where the next byte is read. */
+  /** The offset of the next byte to read. */
   #at = 0;
   #end = 0;
   #block: Buffer = Buffer.alloc(0);
@@ -42,7 +45,7 @@ export class HpackDecoder {
     this.#listBytesMax = options.listBytesMax;
   }
 
-  /** The fields of a whole block, which lies in `bytes` from `start` to `end`. */
+  /** Decodes a complete block, which is `bytes` from `start` to `end`. */
   decode(bytes: Buffer, begin: number, end: number): readonly HeaderField[] {
     this.#block = bytes;
     this.#at = begin;
@@ -81,12 +84,12 @@ export class HpackDecoder {
     const behind = index - staticTable.length;
     const field =
       behind < 0 ? staticTable[index] : this.#entries[this.#entries.length - 1 - behind];
-    // An index beyond the oldest one meets a place that is cleared, or none.
+    // An index beyond the oldest entry finds a cleared slot or none at all.
     if (field === undefined) throw new HpackError(`no header field has index ${index}`);
     return field;
   }
 
-  /** An integer that begins in the low bits of the next byte, which `mask` shows. */
+  /** Reads an integer that starts in the low bits of the next byte, selected by `mask`. */
   #integer(mask: number): number {
     const first = (this.#block[this.#at++] ?? 0) & mask;
     if (first < mask) return first;
@@ -133,7 +136,8 @@ export class HpackDecoder {
       if (oldest !== undefined) this.#bytes -= sizeOf(oldest);
       this.#entries[this.#first++] = undefined;
     }
-    // Every place is moved once for each time that as many are cleared.
+    // Compact only when more than half of the slots are cleared, which keeps the amortized cost
+    // constant.
     if (this.#first > 64 && this.#first * 2 > this.#entries.length) {
       this.#entries = this.#entries.slice(this.#first);
       this.#first = 0;

@@ -1,8 +1,8 @@
-// Writes header blocks that need no table: answers are few and short, and one that is written once serves
-// every connection.
+// Encodes header blocks without the dynamic table. Response headers are few and short, and a block
+// that is encoded once can be reused on every connection.
 import { staticTable } from './static-table.js';
 
-/** A block with these fields. Names are in lower case; characters beyond latin1 lose their upper bits. */
+/** Encodes a header block. Names must be lowercase, and characters beyond latin1 lose their upper bits. */
 export function encodeFields(fields: Iterable<readonly [name: string, value: string]>): Buffer {
   const bytes: number[] = [];
   for (const [name, value] of fields) {

@@ -1,7 +1,10 @@
-// The Huffman code of header texts (RFC 7541, appendix B). Codes of one length count upwards in the order of
-// their symbols, so the lengths alone define the code.
+// The Huffman code of HPACK strings (RFC 7541, appendix B). The code is canonical: codes of equal
+// length are consecutive in symbol order, so the lengths alone define it.
 
-/** How many bits the code of each byte has; the last one, 30 ones, is no byte and never comes. */
+/**
+ * The code length in bits for each byte value. EOS, whose code is 30 ones, is omitted because it
+ * must never occur.
+ */
 // prettier-ignore
 const codeLengths = [
   13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28,
@@ -23,14 +26,18 @@ const codeLengths = [
 ];
 
 /**
- * Tables of 256 steps, one for each way to begin a code with whole bytes. The next eight bits lead to
- * `byte << 4 | bits used` where a code ends within them, to `-table` where it goes on, and to 0 where none does.
+ * Lookup tables of 256 entries, one for each whole-byte prefix of a code. The entry for the next
+ * eight bits is `byte << 4 | bits used` if a code ends within them, `-table` if the code continues
+ * in another table, and 0 if no code matches.
  */
 const steps = buildSteps();
-/** The decoded text; header lists are limited far below this times the number of their fields. */
+/** A reusable output buffer that grows on demand. The limit on header lists bounds its size. */
 let room = Buffer.allocUnsafe(4_096);
 
-/** The text that `bytes` code from `start` to `end`, one character a byte; undefined where that is no code. */
+/**
+ * Decodes `bytes` from `start` to `end` into a string with one character per byte. Returns
+ * undefined for an invalid code.
+ */
 export function decodeHuffman(bytes: Uint8Array, begin: number, end: number): string | undefined {
   // The shortest code has five bits.
   const most = Math.ceil(((end - begin) * 8) / 5);
@@ -55,7 +62,7 @@ export function decodeHuffman(bytes: Uint8Array, begin: number, end: number): st
       }
     }
   }
-  // Fewer than eight bits are left: codes of that length, then ones that fill up the last byte.
+  // Fewer than eight bits remain: possibly some short codes, then padding of ones.
   while (count > 0) {
     const step = steps[table + (((bits << (8 - count)) | (0xff >> count)) & 0xff)] ?? 0;
     if (step <= 0 || (step & 15) > count) break;

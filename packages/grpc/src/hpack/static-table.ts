@@ -1,13 +1,13 @@
-// The header fields that both ends know from the start (RFC 7541, appendix A).
+// The HPACK static table, which both ends know in advance (RFC 7541, appendix A).
 
 export type HeaderField = {
   readonly name: string;
   readonly value: string;
-  /** Neither capitals in the name nor characters that end a line. Told once for each field of a table. */
+  /** Whether the field is valid: no capitals in the name, and no line breaks. Computed once per table entry. */
   readonly isSound: boolean;
 };
 
-/** Names and values by turns, from index 1 on. */
+/** Alternating names and values, starting at index 1. */
 // prettier-ignore
 const listed = [
   ':authority', '', ':method', 'GET', ':method', 'POST', ':path', '/', ':path', '/index.html',
@@ -25,7 +25,7 @@ const listed = [
   'www-authenticate', '',
 ];
 
-/** Index 0 names no field. */
+/** Index 0 is unused. */
 export const staticTable: readonly (HeaderField | undefined)[] = [
   undefined,
   ...listed.flatMap((name, at) =>

@@ -1,4 +1,4 @@
-// Header blocks: the examples of the RFC, our own, and nonsense.
+// Tests HPACK decoding with the RFC's examples, our encoder's output, and invalid input.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { HpackDecoder, HpackError } from '../../src/hpack/decoder.js';
@@ -59,7 +59,7 @@ it('a full table drops its oldest fields, as in RFC 7541, C.5', () => {
     'date: Mon, 21 Oct 2013 20:13:21 GMT',
     'location: https://www.example.com',
   ]);
-  // ":status: 302" had to go for ":status: 307".
+  // ":status: 302" was evicted to make room for ":status: 307".
   expect(() => decodeWith(decoder, 'c2')).toThrow('no header field has index 66');
 });
 

@@ -1,4 +1,5 @@
-// A client that says exactly the frames it is told, and shows those that come back.
+// A raw HTTP/2 client that sends exactly the frames a test specifies, and records the frames it
+// receives.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
@@ -42,7 +43,7 @@ export class RawClient implements Disposable {
     socket.on('close', () => this.#changed());
   }
 
-  /** Connects, and says the preface and empty SETTINGS. */
+  /** Connects, and sends the preface and a SETTINGS frame, which is empty by default. */
   static async open(port: number, settings: Uint8Array = noBytes): Promise<RawClient> {
     const socket = connect(port, '127.0.0.1');
     await once(socket, 'connect');
@@ -55,7 +56,7 @@ export class RawClient implements Disposable {
     this.socket.write(Buffer.concat(frames));
   }
 
-  /** The next frame that fits and was not given before; frames in front of it are dropped. */
+  /** Waits for the next matching frame. Removes it and all earlier frames from `frames`. */
   async next(type: keyof typeof frameType, id?: number): Promise<Frame> {
     for (;;) {
       const at = this.frames.findIndex(
@@ -67,7 +68,7 @@ export class RawClient implements Disposable {
     }
   }
 
-  /** Waits until the server has read all that was sent before. */
+  /** Uses a PING to wait until the server has processed everything sent so far. */
   async settled(): Promise<void> {
     const payload = Buffer.from(`ping ${String((this.#pings += 1)).padStart(3, '0')}`);
     this.send(frameOf(frameType.ping, 0, 0, payload));
@@ -85,7 +86,7 @@ export class RawClient implements Disposable {
     if (!this.socket.closed) await once(this.socket, 'close');
   }
 
-  /** The frames that came, as `type id`. */
+  /** Returns the received frames as `type id` strings. */
   seen(): readonly string[] {
     return this.frames.map(({ type, id }) => `${typeNames[type] ?? type} ${id}`);
   }
@@ -109,7 +110,7 @@ export class RawClient implements Disposable {
   }
 }
 
-/** HEADERS of a call; `flags` beside END_HEADERS. */
+/** Builds the HEADERS frame of a call, with `flags` in addition to END_HEADERS. */
 export function requestHead(
   id: number,
   path: string,
@@ -136,7 +137,7 @@ export function number(type: keyof typeof frameType, id: number, value: number):
   return frameOf(frameType[type], 0, id, payload);
 }
 
-/** The payload of GOAWAY or RST_STREAM in words. */
+/** Returns the error code and debug text of a GOAWAY or RST_STREAM frame. */
 export function reasonOf(frame: Frame): { code: number; text: string } {
   const at = frame.type === frameType.goAway ? 4 : 0;
   return { code: frame.payload.readUInt32BE(at), text: frame.payload.toString('utf8', at + 4) };

@@ -1,4 +1,4 @@
-// A server for tests, and clients of other makers for it.
+// A test server, and helpers that call it with Node's own HTTP/2 client.
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import type { ClientHttp2Session } from 'node:http2';
@@ -16,7 +16,7 @@ export type TestServer = AsyncDisposable & {
   readonly errors: unknown[];
 };
 
-/** Listens on a port of its own, and ends with the scope. */
+/** Starts a server on an ephemeral port. Dispose it with `await using`. */
 export async function startServer(
   methods: Record<string, NonNullable<ReturnType<Services['get']>>>,
   options: Partial<GrpcOptions> = {},
@@ -62,7 +62,7 @@ export type Reply = {
   readonly headers: Record<string, unknown>;
 };
 
-/** A message of gRPC with its prefix. */
+/** Adds the 5-byte gRPC prefix to a message. */
 export function framed(message: string | Uint8Array): Buffer {
   const body = Buffer.from(message);
   const prefix = Buffer.alloc(5);
@@ -80,13 +80,13 @@ export function unframed(data: Buffer): readonly string[] {
   return messages;
 }
 
-/** A session of Node's own HTTP/2, which ends with the scope. */
+/** Opens a disposable session with Node's HTTP/2 client. */
 export function nodeClient(port: number): ClientHttp2Session & Disposable {
   const session = connect(`http://127.0.0.1:${port}`);
   return Object.assign(session, { [Symbol.dispose]: () => session.destroy() });
 }
 
-/** One call over Node's HTTP/2. */
+/** Makes one call with Node's HTTP/2 client. */
 export async function call(
   session: ClientHttp2Session,
   path: string,
