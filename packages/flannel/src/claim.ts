@@ -1,5 +1,6 @@
-// Gets a node its subnet, or keeps it: each call compares the leases with what the node needs, and changes at
-// most what differs. So it does not matter whether a lease is new, old, expired, deleted or taken.
+// Acquires or keeps a node's subnet. Each call compares the leases with what the node needs and
+// changes only what differs, so the same code handles a lease that is new, old, expired, deleted or
+// taken.
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { FlannelError } from './errors.js';
 import { leaseSeconds } from './lease-registry.js';
@@ -23,19 +24,20 @@ export type ClaimOptions = {
 
 export type Claimed = {
   readonly subnet: Subnet;
-  /** As they were before. */
+  /** The leases as they were read before the claim. */
   readonly leases: readonly Lease[];
-  /** The store's index at that time. */
+  /** The store index of that read. */
   readonly index: number;
 };
 
 const attemptsMax = 10;
-/** So long a node has to show that it lives. */
+/** How long a node with the same address has to prove that it is alive. */
 const answerMs = 5_000;
 
 /**
- * `preferred` is the subnet that the node has or had: it gets that again if it is free.
- * Throws FlannelError E_OUT_OF_SUBNETS, E_LOST_RACES or E_ADDRESS_IN_USE, and what the store says.
+ * Claims a subnet. `preferred` is the node's current or previous subnet, which it gets again if
+ * that is free. Throws a `FlannelError` (E_OUT_OF_SUBNETS, E_LOST_RACES or E_ADDRESS_IN_USE), or
+ * the store's error.
  */
 export async function claimSubnet(options: ClaimOptions, preferred?: Subnet): Promise<Claimed> {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
@@ -46,7 +48,7 @@ export async function claimSubnet(options: ClaimOptions, preferred?: Subnet): Pr
   throw new FlannelError('E_LOST_RACES', 'Max retries reached trying to acquire a subnet');
 }
 
-/** Undefined when the leases have to be read again. */
+/** Resolves to undefined if the leases must be read again. */
 async function tryToClaim(
   options: ClaimOptions,
   leases: readonly Lease[],
@@ -77,7 +79,7 @@ async function tryToClaim(
   return (await registry.replace(own, text))?.subnet;
 }
 
-/** Without ids, the address tells whose a lease is. */
+/** If either side has no node ID, the address alone identifies the owner of a lease. */
 function isOfOther({ holder: theirs }: Lease, ours: Holder): boolean {
   return theirs?.nodeId !== undefined && ours.nodeId !== undefined && theirs.nodeId !== ours.nodeId;
 }
@@ -107,8 +109,10 @@ async function createLease(
 }
 
 /**
- * Another node has left a lease with our address, or lives and has it by mistake. It is asked by a change of
- * its lease: a node that lives writes its own text again. Throws FlannelError E_ADDRESS_IN_USE then.
+ * Handles another node's lease that has our address. That node is either dead or alive and
+ * misconfigured. To find out, modify its lease and wait, because a live node restores its own
+ * value. Takes over the lease if it does not, and throws `FlannelError` E_ADDRESS_IN_USE if it
+ * does.
  */
 async function takeOver(
   { registry, holder, clock, logger, signal }: ClaimOptions,
@@ -131,10 +135,10 @@ async function takeOver(
   );
 }
 
-/** Nodes that come together choose at random, so that few of them want the same. */
+/** A node picks randomly among this many free subnets, so nodes that start together rarely collide. */
 const choicesMax = 100;
 
-/** The first ones that overlap none of `taken`, whose lengths may differ. */
+/** Returns the first free subnets, which overlap none of `taken`. The taken subnets may have any prefix length. */
 export function freeSubnets(config: NetworkConfig, taken: readonly Subnet[]): readonly Subnet[] {
   const { subnetLength: length, subnetMin, subnetMax } = config;
   const size = sizeOf(length);

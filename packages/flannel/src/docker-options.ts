@@ -1,18 +1,19 @@
-// The options with which a Docker engine uses the subnet of its node. (flannel 0.5, mk-docker-opts.sh)
+// Generates the options that make a Docker engine use its node's subnet (flannel 0.5,
+// mk-docker-opts.sh).
 import { bridgeAddress } from './subnet-file.js';
 import type { SubnetSettings } from './subnet-file.js';
 
 export type DockerOptionsForm = {
-  /** A variable for each option. */
+  /** Writes one variable per option. */
   readonly single: boolean;
-  /** One variable with all of them; `before` is what it has already. */
+  /** Writes one variable with all options. `before` is its existing value, which is kept as a prefix. */
   readonly combined?: { readonly name: string; readonly before: string };
   readonly withIpMasq: boolean;
 };
 
-/** Lines of an EnvironmentFile of systemd. */
+/** Returns the lines of a systemd EnvironmentFile. */
 export function dockerOptions(settings: SubnetSettings, form: DockerOptionsForm): string {
-  // Only one of the two may masquerade.
+  // Only one of flannel and Docker may masquerade.
   const ipMasq = `--ip-masq=${!settings.ipMasq}`;
   const options = [
     ['BIP', `--bip=${bridgeAddress(settings.subnet)}`],

@@ -1,22 +1,22 @@
-// The errors of this package. Messages that flannel has, too, keep its words.
+// The errors of this package. Messages that also exist in flannel keep its wording.
 import { CodedError } from '@corral/kit';
 
 export type FlannelErrorCode =
-  /** The configuration of the network is none; the message says why. */
+  /** The network configuration is invalid. The message gives the reason. */
   | 'E_NETWORK_CONFIG'
   /** Every subnet of the network is taken. */
   | 'E_OUT_OF_SUBNETS'
-  /** Another node that lives has the same public address. */
+  /** Another live node has the same public address. */
   | 'E_ADDRESS_IN_USE'
-  /** Other nodes were faster each time. */
+  /** Every attempt to claim a subnet lost a race with another node. */
   | 'E_LOST_RACES'
   /** The backend of the network cannot work on this machine. */
   | 'E_BACKEND'
-  /** A program that changes the machine's network refuses to. */
+  /** A program that configures the machine's network has failed. */
   | 'E_PROGRAM'
-  /** The machine lacks such a program. */
+  /** A program that configures the machine's network is not installed. */
   | 'E_NO_PROGRAM'
-  /** A subnet.env that flanneld has not written. */
+  /** The subnet.env file is not one that flanneld wrote. */
   | 'E_SUBNET_FILE'
   /** flanneld cannot start with its settings on this machine. */
   | 'E_FLANNELD_CONFIG';

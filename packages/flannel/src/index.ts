@@ -1,11 +1,11 @@
-// The names that other packages may use.
+// The package's public exports.
 
-// networks
+// Networks
 export { parseNetworkConfig } from './network-config.js';
 export type { NetworkConfig } from './network-config.js';
 export { formatSubnet, parseSubnet } from './subnet.js';
 export type { Subnet } from './subnet.js';
-// leases
+// Leases
 export { LeaseRegistry, defaultPrefix } from './lease-registry.js';
 export type { Holder, Lease } from './lease.js';
 export { claimSubnet } from './claim.js';
@@ -13,11 +13,11 @@ export type { ClaimOptions, Claimed } from './claim.js';
 export { LeaseKeeper } from './lease-keeper.js';
 export type { LeaseKeeperOptions } from './lease-keeper.js';
 export type { LeaseChanges } from './lease-changes.js';
-// what containers are told
+// Settings for containers
 export { parseSubnetFile, subnetFileText } from './subnet-file.js';
 export type { SubnetSettings } from './subnet-file.js';
 export { dockerOptions } from './docker-options.js';
 export type { DockerOptionsForm } from './docker-options.js';
-// errors
+// Errors
 export { FlannelError } from './errors.js';
 export type { FlannelErrorCode } from './errors.js';

@@ -1,9 +1,9 @@
-// The difference between two readings of the leases. Pure.
+// Computes the difference between two reads of the leases. Pure.
 import { leaseName } from './lease.js';
 import type { Lease } from './lease.js';
 
 export type LeaseChanges = {
-  /** New ones, and those whose value has changed: each takes the place of what was known of its subnet. */
+  /** Leases that are new or whose value changed. Each replaces any earlier lease for its subnet. */
   readonly added: readonly Lease[];
   readonly removed: readonly Lease[];
 };

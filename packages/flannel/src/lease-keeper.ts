@@ -1,5 +1,6 @@
-// Keeps the subnet of a node for as long as it runs, and tells of the leases of others. All leases are read
-// again soon after a change, and each minute in case a watch hangs on a connection that is cut.
+// Maintains a node's subnet lease while it runs, and reports the leases of other nodes. It rereads
+// all leases shortly after a change, and once a minute in case a watch hangs on a broken
+// connection.
 import { Rounds, errorMessage, silentLogger } from '@corral/kit';
 import { claimSubnet } from './claim.js';
 import type { ClaimOptions, Claimed } from './claim.js';
@@ -11,11 +12,11 @@ import { formatSubnet, overlap } from './subnet.js';
 import type { Subnet } from './subnet.js';
 
 export type LeaseKeeperOptions = Omit<ClaimOptions, 'signal'> & {
-  /** The subnet before this start; the node gets it again if it can. */
+  /** The node's subnet from before this start, which it gets again if possible. */
   readonly previous?: Subnet | undefined;
-  /** Called when the node has its subnet, and when it has got another one; again after an error. */
+  /** Called when the node acquires a subnet, and whenever that changes. If it throws, it is called again. */
   readonly onSubnet: (subnet: Subnet) => void;
-  /** The leases of other nodes, first all of them. */
+  /** Receives changes to the leases of other nodes. The first call reports all of them as added. */
   readonly onChanges?: (changes: LeaseChanges) => void;
 };
 
@@ -26,7 +27,7 @@ export class LeaseKeeper {
   #watching = new AbortController();
   #subnet: Subnet | undefined;
   #others: readonly Lease[] = [];
-  /** The last one that was told, until all is well again. */
+  /** The last problem that was logged. Cleared by the next successful round. */
   #problem: string | undefined;
 
   constructor(options: LeaseKeeperOptions) {
@@ -38,13 +39,13 @@ export class LeaseKeeper {
       gatherMs: 50,
       rest: 9,
       round: () => this.#round(),
-      // Told here, since one problem may follow another.
+      // This class logs failures itself, because one problem may be followed by a different one.
       logger: silentLogger,
       failure: '',
     });
   }
 
-  /** The lease stays: the node gets its subnet again when it comes back within a day. */
+  /** Keeps the lease, so the node gets the same subnet if it returns within a day. */
   async close(): Promise<void> {
     this.#closing.abort();
     this.#watching.abort();
@@ -54,7 +55,7 @@ export class LeaseKeeper {
   async #round(): Promise<void> {
     const { signal } = this.#closing;
     const preferred = this.#subnet ?? this.#options.previous;
-    // A refused claim's own changes are no news.
+    // Stop watching first, so that the writes of a claim that fails do not trigger another round.
     this.#watching.abort();
     try {
       const claimed = await claimSubnet({ ...this.#options, signal }, preferred);
@@ -64,7 +65,7 @@ export class LeaseKeeper {
     } catch (error) {
       if (signal.aborted) return;
       this.#tellProblem(error);
-      // A node with the same address is not asked again at once.
+      // Do not retry right away, which would challenge the node with the same address again.
       if (!(error instanceof FlannelError && error.code === 'E_ADDRESS_IN_USE')) throw error;
     }
   }

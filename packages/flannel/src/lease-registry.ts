@@ -1,4 +1,5 @@
-// The keys of a network in the store. A condition that does not hold is an answer here, not an error.
+// Reads and writes a network's keys in etcd. A failed precondition is a return value here, not an
+// error.
 import { isEtcdError } from '@corral/etcd-client';
 import type { EtcdClient, KeyResponse } from '@corral/etcd-client';
 import { leaseName, readLease } from './lease.js';
@@ -7,10 +8,10 @@ import type { Subnet } from './subnet.js';
 
 export const defaultPrefix = '/coreos.com/network';
 
-/** A lease lives for a day, as with flannel. */
+/** A lease's TTL is one day, as in flannel. */
 export const leaseSeconds = 24 * 60 * 60;
 
-/** etcd's codes. */
+/** etcd's error codes. */
 const keyNotFound = 100;
 const compareFailed = 101;
 const keyExists = 105;
@@ -22,7 +23,7 @@ export class LeaseRegistry {
 
   constructor(options: {
     readonly etcd: Pick<EtcdClient, 'keys' | 'watch'>;
-    /** Default /coreos.com/network. */
+    /** Defaults to /coreos.com/network. */
     readonly prefix?: string;
   }) {
     this.#etcd = options.etcd;
@@ -33,7 +34,7 @@ export class LeaseRegistry {
     return `${this.#prefix}/config`;
   }
 
-  /** Undefined while there is none. */
+  /** Resolves to undefined if no configuration has been written yet. */
   async readConfig(): Promise<string | undefined> {
     try {
       return (await this.#etcd.keys.get(this.configKey, { quorum: true })).node.value ?? '';
@@ -43,7 +44,7 @@ export class LeaseRegistry {
     }
   }
 
-  /** All leases, and the store's index at the time: a watch from the next one on misses nothing. */
+  /** Returns all leases and the store index of the read. A watch that starts at the next index misses nothing. */
   async read(): Promise<{ readonly leases: readonly Lease[]; readonly index: number }> {
     try {
       const options = { recursive: true, quorum: true };
@@ -56,7 +57,7 @@ export class LeaseRegistry {
     }
   }
 
-  /** False when the subnet has a lease already. */
+  /** Resolves to false if the subnet already has a lease. */
   async create(subnet: Subnet, text: string): Promise<boolean> {
     const options = { prevExist: false, ttl: leaseSeconds };
     const set = this.#etcd.keys.set(this.#keyOf(subnet), text, options);
@@ -64,7 +65,8 @@ export class LeaseRegistry {
   }
 
   /**
-   * Gives the lease as it is then, or undefined when it is no longer as it was read. A reservation stays one.
+   * Returns the updated lease, or undefined if the lease changed after it was read. A reservation
+   * keeps having no TTL.
    */
   async replace(lease: Lease, text: string, ttlSeconds = leaseSeconds): Promise<Lease | undefined> {
     const ttl = lease.ttlSeconds === undefined ? undefined : Math.max(1, ttlSeconds);
@@ -74,15 +76,15 @@ export class LeaseRegistry {
     return answer === undefined ? undefined : readLease(answer.node);
   }
 
-  /** Leaves a lease alone that is no longer as it was read. */
+  /** Does nothing if the lease changed after it was read. */
   async remove({ subnet, modifiedIndex: prevIndex }: Lease): Promise<void> {
     const removal = this.#etcd.keys.delete(this.#keyOf(subnet), { prevIndex });
     await unless([keyNotFound, compareFailed], removal);
   }
 
   /**
-   * Resolves at the first change of a lease whose index is `fromIndex` or later, also a past one, and when
-   * the store no longer knows what has changed since then, or `signal` aborts.
+   * Resolves at the first lease change whose index is at least `fromIndex`, which may be in the
+   * past. Also resolves if that history has been cleared, or if `signal` aborts.
    */
   async nextChange(fromIndex: number, signal: AbortSignal): Promise<void> {
     const changes = this.#etcd.watch(this.#subnets, {
@@ -108,7 +110,7 @@ export class LeaseRegistry {
   }
 }
 
-/** Undefined for an error with one of these codes. */
+/** Resolves to undefined if `change` fails with one of the etcd error `codes`. */
 async function unless(
   codes: readonly number[],
   change: Promise<KeyResponse>,

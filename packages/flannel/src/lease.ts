@@ -1,23 +1,23 @@
-// Leases as the store has them: the name of a key is the subnet, its value tells who has it. Pure.
+// The format of leases in etcd. A key's name is the subnet, and its value identifies the holder. Pure.
 import type { EtcdNode } from '@corral/etcd-client';
 import { formatAddress, parseAddress, startOfBlock } from './subnet.js';
 import type { Subnet } from './subnet.js';
 
 export type Holder = {
   readonly publicIp: string;
-  /** Programs of CoreOS write none, and know nodes by their addresses alone. */
+  /** CoreOS's flannel writes no node ID, and identifies nodes by address alone. */
   readonly nodeId?: string | undefined;
   readonly backend?: BackendNote | undefined;
 };
 
-/** Other nodes need it to send packets to this one. None with flannel's alloc and udp. */
+/** The data that other nodes need to send packets to this one. Absent for flannel's alloc and udp backends. */
 export type BackendNote = { readonly type: string; readonly data?: unknown };
 
 export type Lease = {
   readonly subnet: Subnet;
-  /** Undefined where the value cannot be read. The subnet is taken all the same. */
+  /** Undefined if the value cannot be parsed. The subnet still counts as taken. */
   readonly holder: Holder | undefined;
-  /** Its value, with all that backends say. */
+  /** The raw value, including all backend data. */
   readonly text: string;
   /** Undefined for a reservation, which does not expire. */
   readonly ttlSeconds: number | undefined;
@@ -25,7 +25,7 @@ export type Lease = {
   readonly modifiedIndex: number;
 };
 
-/** The value of a lease. Fields in the order of flannel; NodeID is our own. */
+/** Formats the value of a lease, with the fields in flannel's order. `NodeID` is Corral's addition. */
 export function leaseText({ publicIp, nodeId, backend }: Holder): string {
   const { type, data } = backend ?? {};
   return JSON.stringify({
@@ -36,12 +36,12 @@ export function leaseText({ publicIp, nodeId, backend }: Holder): string {
   });
 }
 
-/** The name of its key: `10.1.2.0-24`. */
+/** Returns the name of a subnet's lease key, such as `10.1.2.0-24`. */
 export function leaseName({ first, length }: Subnet): string {
   return `${formatAddress(first)}-${length}`;
 }
 
-/** Undefined for a key that is no lease. */
+/** Returns undefined if the key is not a lease. */
 export function readLease({ key, value = '', ...node }: EtcdNode): Lease | undefined {
   const [, address = '', digits = ''] = /(\d+\.\d+\.\d+\.\d+)-(\d+)/.exec(key) ?? [];
   const first = parseAddress(address);

@@ -1,4 +1,4 @@
-// The configuration of a network, which its operator writes into the store. (flannel 0.5, subnet/config.go)
+// Parses the network configuration that the operator writes to etcd (flannel 0.5, subnet/config.go).
 import { FlannelError } from './errors.js';
 import { contains, formatAddress, formatSubnet, parseAddress, parseSubnet } from './subnet.js';
 import { sizeOf, startOfBlock } from './subnet.js';
@@ -6,29 +6,29 @@ import type { Subnet } from './subnet.js';
 
 export type NetworkConfig = {
   readonly network: Subnet;
-  /** The length of each node's subnet. */
+  /** The prefix length of each node's subnet. */
   readonly subnetLength: number;
-  /** The first addresses of the first and the last subnet that nodes get. */
+  /** The network addresses of the lowest and the highest subnet that a node can get. */
   readonly subnetMin: number;
   readonly subnetMax: number;
   readonly backendType: string;
-  /** All that Backend says, by names in lower case. */
+  /** All fields of `Backend`, keyed by lowercase name. */
   readonly backendOptions: ReadonlyMap<string, unknown>;
 };
 
 type Fields = ReadonlyMap<string, unknown>;
 
-/** No bridge has room in a smaller subnet. */
+/** A smaller subnet has no room for a bridge. */
 const subnetLengthMax = 30;
 
-/** Throws FlannelError E_NETWORK_CONFIG. Fields that it does not know are ignored. */
+/** Throws `FlannelError` E_NETWORK_CONFIG for an invalid configuration. Unknown fields are ignored. */
 export function parseNetworkConfig(text: string): NetworkConfig {
   const fields = fieldsOf(parseJson(text), 'the configuration');
   const network = networkOf(fields);
   const subnetLength = subnetLengthOf(fields, network);
   const size = sizeOf(subnetLength);
   const last = network.first + sizeOf(network.length) - size;
-  // ping takes addresses of the first subnet for broadcasts.
+  // Skip the first subnet by default, because ping mistakes its addresses for broadcast addresses.
   const subnetMin = boundOf(fields, 'SubnetMin', network, subnetLength) ?? network.first + size;
   const subnetMax = boundOf(fields, 'SubnetMax', network, subnetLength) ?? last;
   if (subnetMin > subnetMax) {
@@ -40,7 +40,7 @@ export function parseNetworkConfig(text: string): NetworkConfig {
   return { network, subnetLength, subnetMin, subnetMax, backendType, backendOptions };
 }
 
-/** Whether nodes may get it. */
+/** Whether the configuration allows a node to get this subnet. */
 export function isOffered(config: NetworkConfig, { first, length }: Subnet): boolean {
   return length === config.subnetLength && first >= config.subnetMin && first <= config.subnetMax;
 }
@@ -99,7 +99,7 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** Go matches names without case, the last of two counts, and null is as good as absent. */
+/** Follows Go's JSON decoding: names are case-insensitive, the last duplicate wins, and null counts as absent. */
 function fieldsOf(value: unknown, what: string): Fields {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw refused(`${what} is not a JSON object`);

@@ -1,4 +1,4 @@
-// The file by which containers learn the subnet of their node.
+// Reads and writes subnet.env, the file from which containers learn their node's subnet.
 import { parseGoBoolean } from '@corral/kit';
 import { FlannelError } from './errors.js';
 import { formatAddress, formatSubnet, parseSubnet } from './subnet.js';
@@ -21,12 +21,12 @@ FLANNEL_IPMASQ=${ipMasq}
 `;
 }
 
-/** The first address that a host can have, for the bridge of the node: `10.1.2.1/24`. */
+/** Returns the subnet's first host address, which the node's bridge uses, such as `10.1.2.1/24`. */
 export function bridgeAddress({ first, length }: Subnet): string {
   return `${formatAddress(first + 1)}/${length}`;
 }
 
-/** Throws FlannelError E_SUBNET_FILE, whose message names what is missing. Other lines are left out. */
+/** Throws `FlannelError` E_SUBNET_FILE, naming the variable that is missing or invalid. Other lines are ignored. */
 export function parseSubnetFile(text: string): SubnetSettings {
   const lines = text
     .split(/[\r\n]/)

@@ -1,10 +1,10 @@
-// Blocks of IPv4 addresses, as texts and as numbers. Pure.
+// Parses, formats and compares IPv4 addresses and subnets. Pure.
 import { isIPv4 } from 'node:net';
 
 export type Subnet = {
   /** The network address. */
   readonly first: number;
-  /** The length of the prefix: 24 for 256 addresses. */
+  /** The prefix length, such as 24 for 256 addresses. */
   readonly length: number;
 };
 
@@ -17,7 +17,7 @@ export function formatAddress(address: number): string {
   return [24, 16, 8, 0].map((bits) => Math.floor(address / 2 ** bits) % 256).join('.');
 }
 
-/** `10.1.0.0/16`; other addresses of the block mean the same. */
+/** Parses CIDR notation such as `10.1.0.0/16`. Host bits in the address are ignored. */
 export function parseSubnet(text: string): Subnet | undefined {
   const [, host = '', digits = ''] = /^([^/]*)\/(\d{1,2})$/.exec(text) ?? [];
   const address = parseAddress(host);
@@ -34,7 +34,7 @@ export function sizeOf(length: number): number {
   return 2 ** (32 - length);
 }
 
-/** The first address of the block of that length which has the address. */
+/** Returns the network address of the subnet with prefix `length` that contains `address`. */
 export function startOfBlock(address: number, length: number): number {
   return address - (address % sizeOf(length));
 }

@@ -18,7 +18,7 @@ beforeEach(() => {
 
 describe('a node', () => {
   it('gets a subnet of its own, also when two hundred come at once', async () => {
-    // All have read the leases before the first one writes its own.
+    // With this limit, all nodes read the leases before the first one writes.
     const etcd = intercepted(store(), atMost(8));
     const registry = new LeaseRegistry({ etcd, prefix: network.prefix });
     const addresses = Array.from({ length: 200 }, (_, i) => `10.0.0.${i + 1}`);
@@ -44,7 +44,7 @@ describe('a node', () => {
 
     expect((await network.values())['10.1.7.0-24']).toBe('{"PublicIP":"10.0.0.1"}');
     expect(await network.ttlOf('10.1.7.0-24')).toBeGreaterThan(leaseSeconds - 100);
-    // Less than half of its time is over.
+    // More than half of this lease's TTL remains, so it is not renewed.
     expect(await network.ttlOf('10.1.8.0-24')).toBeLessThanOrEqual(leaseSeconds / 2 + 100);
   });
 

@@ -1,4 +1,4 @@
-// Containers are told of the subnet of their node.
+// Tests the files that tell containers their node's subnet.
 import { replaceFile } from '@corral/kit';
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -107,7 +107,7 @@ describe('a node learns of others', () => {
     let forget = (): void => undefined;
     const forgotten = new Promise<void>((resolve) => (forget = resolve));
     let watches = 0;
-    /** The store answers the first watch when a thousand other changes have come in between. */
+    /** The first watch fails as if a thousand other changes had pushed its index out of the history. */
     async function* watch(
       ...words: Parameters<EtcdClient['watch']>
     ): ReturnType<EtcdClient['watch']> {

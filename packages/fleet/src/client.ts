@@ -1,4 +1,4 @@
-// The names for programs that control a fleet from outside: no daemon is loaded with them.
+// The API for programs that control a fleet from outside. Importing it does not load the daemon.
 export { readCommandLine } from './fleetctl/command-line.js';
 export { runFleetctl, told } from './fleetctl/run.js';
 export type { Io, Reach } from './fleetctl/context.js';

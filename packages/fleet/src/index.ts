@@ -1,6 +1,6 @@
-// The names that other packages may use.
+// The package's public API.
 
-// units
+// Units
 export { isTemplate, splitUnitName, unitNameProblem } from './model/unit-name.js';
 export type { UnitName } from './model/unit-name.js';
 export { parseUnitText, unitFile } from './model/unit-text.js';
@@ -13,7 +13,7 @@ export { unitProblem } from './model/validation.js';
 export { FleetError } from './model/errors.js';
 export type { FleetErrorCode } from './model/errors.js';
 
-// the registry
+// The registry
 export { Registry, defaultKeyPrefix } from './registry/registry.js';
 export type { NewUnit, RegistryOptions } from './registry/registry.js';
 export { Placements } from './registry/placements.js';
@@ -30,15 +30,15 @@ export type {
   UnitState,
 } from './model/snapshot.js';
 
-// the engine
+// The engine
 export { explainUnit } from './engine/explain.js';
 export type { Explanation } from './engine/explain.js';
 
-// the daemon
+// The daemon
 export { Fleetd } from './fleetd/daemon.js';
 export type { FleetdOptions } from './fleetd/daemon.js';
 
-// the HTTP API
+// The HTTP API
 export { createFleetApi } from './api/server.js';
 export type { FleetApiOptions } from './api/server.js';
 export type { UnitPlace, UnitReports } from './api/extensions.js';

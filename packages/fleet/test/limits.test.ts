@@ -1,4 +1,4 @@
-// What users hand to fleetctl and fleetd has a size limit, and below it is read in one pass.
+// Input to fleetctl and fleetd has size limits, and anything within them is parsed in a single pass.
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -37,7 +37,7 @@ describe('a cluster', () => {
     const interrupted = new AbortController();
 
     const running = world.run('submit ./a.service', { signal: interrupted.signal });
-    // Opening for writing waits until fleetctl reads.
+    // Opening a FIFO for writing blocks until fleetctl opens it for reading.
     const pipe = await open(path, 'w');
     interrupted.abort();
     const { code } = await running;

@@ -1,4 +1,4 @@
-// How the programs reach etcd, and what they say where they cannot.
+// Creates the etcd client for locksmithctl and locksmithd, and formats connection errors.
 import { ClientError, EtcdClient, defaultEndpoints, readEndpointList } from '@corral/etcd-client';
 import {
   TlsFilesError,
@@ -15,14 +15,14 @@ import type { Options } from './options.js';
 export type Means = {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly clock: Clock;
-  /** For the requests, which -debug shows. */
+  /** Receives the request trace that -debug enables. */
   readonly stderr: (text: string) => void;
 };
 
-/** An election of a leader is over by then. */
+/** Long enough to outlast a leader election. */
 const timeoutMs = 5_000;
 
-/** Throws TlsFilesError for files that cannot be used. */
+/** Throws TlsFilesError if the certificate files are unusable. */
 export function connect(options: Options, { environment, clock, stderr }: Means): EtcdClient {
   const files = {
     caFile: options.get('etcd-cafile'),
@@ -45,7 +45,7 @@ export function connect(options: Options, { environment, clock, stderr }: Means)
   });
 }
 
-/** Why there is no connection; undefined for errors of another kind. */
+/** Explains a failure to connect, or returns undefined for any other kind of error. */
 export function connectionProblem(error: unknown): string | undefined {
   if (error instanceof TlsFilesError) return error.message;
   if (!(error instanceof ClientError) || error.code !== 'E_NO_ENDPOINT') return undefined;

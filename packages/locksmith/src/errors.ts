@@ -1,20 +1,20 @@
-// The errors of this package.
+// Errors thrown by the locksmith package.
 import { CodedError } from '@corral/kit';
 
 export type LocksmithErrorCode =
-  /** The key of the lock has a value that no client may change; the message says how to mend it. */
+  /** The lock's key has a value that clients must not modify. The message says how to repair it. */
   | 'E_LOCK_VALUE'
-  /** Others changed the lock before each of many tries. */
+  /** Every attempt to update the lock lost a race with another client. */
   | 'E_LOCK_RACES'
-  /** A group whose lock would be that of another one. */
+  /** The group name would resolve to another group's lock. */
   | 'E_LOCK_GROUP'
-  /** Settings of a reboot window that mean nothing; the message names the part. */
+  /** The reboot window settings are invalid. The message names the invalid part. */
   | 'E_REBOOT_WINDOW'
-  /** A name that is no way to reboot. */
+  /** The reboot strategy is unknown. */
   | 'E_STRATEGY'
-  /** Another locksmithd reboots this machine. */
+  /** Another locksmithd already coordinates this machine's reboots. */
   | 'E_COORDINATOR'
-  /** An update status that cannot be read; the message names the line. */
+  /** The update status cannot be parsed. The message names the line. */
   | 'E_UPDATE_STATUS';
 
 export class LocksmithError extends CodedError<LocksmithErrorCode> {}

@@ -1,5 +1,6 @@
-// Since when machines hold the reboot lock, and why. That lies beside the lock, where clients of locksmith do
-// not look: their own value has no place for it.
+// Records since when and why each machine holds the reboot lock. These notes are stored next to the
+// lock, where the original locksmith clients do not look, because the lock's own value has no
+// fields for them.
 import { EtcdApiError } from '@corral/etcd-client';
 import type { CallOptions, EtcdClient } from '@corral/etcd-client';
 import { partOf } from './lock-keys.js';
@@ -8,7 +9,10 @@ export type HolderNote = {
   /** Milliseconds since the Unix epoch. */
   readonly since: number;
   readonly reason: string;
-  /** The program that releases it when it is done with the machine: a locksmithd there leaves it alone. */
+  /**
+   * The program that will release the lock when it is done with the machine. That machine's
+   * locksmithd must not release it.
+   */
   readonly releasedBy?: string;
 };
 
@@ -21,7 +25,7 @@ export class HolderNotes {
     this.#folder = `${lockFolder}/holders`;
   }
 
-  /** One for each id, undefined where there is none, or where the user may not read it. */
+  /** Returns one note per ID, or undefined where there is none or the user may not read it. */
   async read(
     ids: readonly string[],
     options: CallOptions,
@@ -39,7 +43,7 @@ export class HolderNotes {
     });
   }
 
-  /** The lock counts without its note, so that a failure changes nothing. */
+  /** Best effort: errors are ignored, because the lock is valid without its note. */
   async write(id: string, { since, ...note }: HolderNote): Promise<void> {
     const value = JSON.stringify({ since: new Date(since).toISOString(), ...note });
     await this.#keys.set(this.#keyOf(id), value).catch(() => undefined);

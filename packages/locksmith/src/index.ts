@@ -1,4 +1,4 @@
-// The names that other packages may use.
+// The public API of the locksmith package.
 export { lockGroups } from './lock-groups.js';
 export { RebootLock } from './reboot-lock.js';
 export type { LockStatus, Locked, RebootLockOptions } from './reboot-lock.js';

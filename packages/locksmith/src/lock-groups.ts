@@ -1,9 +1,9 @@
-// The groups of machines that have a reboot lock of their own.
+// Lists the groups of machines that have their own reboot lock.
 import { isEtcdError } from '@corral/etcd-client';
 import type { CallOptions, EtcdClient } from '@corral/etcd-client';
 import { groupOf, groupsFolder } from './lock-keys.js';
 
-/** By name; first the empty one of machines without a group. */
+/** Returns the group names in sorted order, starting with '' for the default group. */
 export async function lockGroups(
   { keys }: Pick<EtcdClient, 'keys'>,
   options: CallOptions = {},

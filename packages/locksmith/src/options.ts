@@ -1,5 +1,5 @@
-// The options that locksmithctl and locksmithd share: flags, as Go takes them, win over variables. Names are those
-// of locksmith 0.6. Pure.
+// Parses the options that locksmithctl and locksmithd share. Go-style flags override environment
+// variables. The names match locksmith 0.6. No I/O.
 import { goFlagsMessage, parseGoBoolean, parseGoFlags } from '@corral/kit';
 
 export type Option = {
@@ -28,10 +28,10 @@ export const options: readonly Option[] = [
   { name: 'version', kind: 'switch', usage: 'print the version' },
 ];
 
-/** Variables of a program begin with it. */
+/** The prefix of a program's environment variables. */
 export type Prefix = 'LOCKSMITHCTL' | 'LOCKSMITHD';
 
-/** Values of options that are there and not empty. */
+/** The values of the options that are set and not empty. */
 export type Options = ReadonlyMap<string, string>;
 
 const flags = new Map(
@@ -71,7 +71,7 @@ export function readOptions(
   return { kind: 'read', options: values, rest: parsed.flags.rest };
 }
 
-/** Rows of a help text: an option, and its use with its variable. */
+/** Returns one help row per option: the flag, and its description with its environment variable. */
 export function optionRows(prefix: Prefix): readonly (readonly [string, string])[] {
   return options.map((option) => {
     const { name, kind, usage } = option;
@@ -80,7 +80,7 @@ export function optionRows(prefix: Prefix): readonly (readonly [string, string])
   });
 }
 
-/** Switches have none. */
+/** Returns an option's environment variable. Switches are not read from the environment. */
 function variableOf({ name }: Option, prefix: Prefix): string {
   return `${prefix}_${name.toUpperCase().replaceAll('-', '_')}`;
 }

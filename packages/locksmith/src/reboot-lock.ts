@@ -1,5 +1,5 @@
-// The reboot lock of a cluster in etcd, which clients of locksmith use at the same time. Each change is a
-// compare-and-swap by index.
+// A cluster's reboot lock in etcd, compatible with concurrent use by the original locksmith
+// clients. Every change is a compare-and-swap on the key's index.
 import { ClientError, isEtcdError, isUnmetCondition } from '@corral/etcd-client';
 import type { CallOptions, EtcdClient } from '@corral/etcd-client';
 import { backoff, shellWord } from '@corral/kit';
@@ -22,27 +22,27 @@ import type { Semaphore } from './semaphore.js';
 
 export type RebootLockOptions = {
   readonly etcd: Pick<EtcdClient, 'keys' | 'watch'>;
-  /** Each group of machines has a lock of its own. Default: that of machines without a group. */
+  /** Each group of machines has its own lock. Defaults to the lock for machines without a group. */
   readonly group?: string;
   readonly clock: Clock;
   readonly prng: Prng;
 };
 
 export type LockStatus = {
-  /** Free places; below 0 while there are more holders than the maximum. */
+  /** The number of free slots. Negative if there are more holders than `max`. */
   readonly available: number;
   readonly max: number;
-  /** The note is missing for those that took the lock with another program. */
+  /** `note` is undefined for a holder that acquired the lock with another program. */
   readonly holders: readonly { readonly id: string; readonly note: HolderNote | undefined }[];
-  /** Why the lock cannot be changed, and how to mend it. */
+  /** If the lock is inconsistent and cannot be changed, explains why and how to repair it. */
   readonly problem: string | undefined;
 };
 
 export type Locked =
-  /** `held`: the machine had the lock before. */
+  /** `taken` means newly acquired. `held` means that the machine already held the lock. */
   { readonly kind: 'taken' | 'held' } | Full;
 
-/** No place was free at this index of the store. */
+/** No slot was free as of `etcdIndex`. */
 export type Full = {
   readonly kind: 'full';
   readonly available: number;
@@ -53,9 +53,9 @@ export type LockOptions = CallOptions & Pick<HolderNote, 'releasedBy'>;
 
 type Found = {
   readonly found: Semaphore;
-  /** Undefined when there is no lock yet. */
+  /** The key's modified index, or undefined if the lock does not exist yet. */
   readonly index: number | undefined;
-  /** That of the store when it answered. */
+  /** The etcd index of the response. */
   readonly etcdIndex: number;
   readonly text: string;
 };
@@ -75,7 +75,7 @@ export class RebootLock {
   readonly #clock: Clock;
   readonly #prng: Prng;
 
-  /** Throws LocksmithError E_LOCK_GROUP. */
+  /** Throws LocksmithError (E_LOCK_GROUP) for an invalid group name. */
   constructor({ etcd, group = '', clock, prng }: RebootLockOptions) {
     const folder = folderOf(group);
     this.#etcd = etcd;
@@ -85,7 +85,10 @@ export class RebootLock {
     this.#prng = prng;
   }
 
-  /** Writes nothing. Rejects with LocksmithError E_LOCK_VALUE for what is no lock. */
+  /**
+   * Reads the lock without creating it. Rejects with LocksmithError (E_LOCK_VALUE) if the value is
+   * not a semaphore.
+   */
   async status(options: CallOptions = {}): Promise<LockStatus> {
     const { found, text } = await this.#read(options);
     const ids = found.holders ?? [];
@@ -99,10 +102,10 @@ export class RebootLock {
   }
 
   /**
-   * Takes a place for a machine; `reason` is for people. With `releasedBy` that program also takes over a place
-   * that the machine has. Like all changes it rejects with LocksmithError
-   * E_LOCK_VALUE or E_LOCK_RACES, or with the errors of the client. The signal ends reads and pauses only,
-   * since nobody knows the outcome of a write that is cut off.
+   * Acquires a slot for a machine. `reason` is a human-readable note. With `releasedBy`, that
+   * program also takes over a slot that the machine already holds. Like all changes, rejects with
+   * LocksmithError (E_LOCK_VALUE or E_LOCK_RACES) or with a client error. The signal only aborts
+   * reads and retry delays, because an aborted write would have an unknown outcome.
    */
   async lock(id: string, reason: string, options: LockOptions = {}): Promise<Locked> {
     const { releasedBy, ...call } = options;
@@ -118,12 +121,12 @@ export class RebootLock {
     return { kind: isHeld ? 'held' : 'taken' };
   }
 
-  /** Resolves when somebody has changed the lock since it was full, or when the signal aborts. */
+  /** Resolves when the lock has changed since it was found full, or when the signal aborts. */
   async changed({ etcdIndex }: Full, { signal }: { readonly signal: AbortSignal }): Promise<void> {
     await this.#etcd.watch(this.#key, { waitIndex: etcdIndex + 1, signal }).next();
   }
 
-  /** False when the machine did not hold the lock. */
+  /** Returns false if the machine did not hold the lock. */
   async unlock(id: string, options: CallOptions = {}): Promise<boolean> {
     const { kind } = await this.#update(
       (now) => (holds(now, id) ? withoutHolder(now, id) : now),
@@ -133,7 +136,7 @@ export class RebootLock {
     return kind === 'written';
   }
 
-  /** Resolves with the maximum before. */
+  /** Resolves to the previous maximum. */
   async setMax(max: number, options: CallOptions = {}): Promise<number> {
     const { before } = await this.#update(
       (now) => (now.max === max ? now : withMax(now, max)),
@@ -142,7 +145,10 @@ export class RebootLock {
     return before.max;
   }
 
-  /** `change` gives the new value, the same one where there is nothing to do, or undefined to refuse. */
+  /**
+   * Updates the lock by compare-and-swap, with retries. `change` returns the new value, its
+   * argument if there is nothing to do, or undefined to reject the update.
+   */
   async #update(
     change: (now: Semaphore) => Semaphore | undefined,
     options: CallOptions,
@@ -154,7 +160,7 @@ export class RebootLock {
       if (!addsUp(before)) throw new LocksmithError('E_LOCK_VALUE', this.#cure(before, text));
       const after = change(before);
       if (after === undefined) return { kind: 'refused', before, etcdIndex };
-      // An earlier try may have written it.
+      // If an earlier attempt had an unknown outcome, it may have made this change.
       if (after === before) return unsure ?? { kind: 'unchanged', before, etcdIndex };
       try {
         const condition = index === undefined ? { prevExist: false } : { prevIndex: index };

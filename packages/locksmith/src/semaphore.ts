@@ -1,18 +1,18 @@
-// The value of the reboot lock: its form, byte for byte as locksmith writes it, and its changes. Pure.
+// The reboot lock's value: its JSON encoding, byte for byte as locksmith writes it, and its state
+// changes. No I/O.
 import { goJson } from '@corral/kit';
 
 export type Semaphore = {
-  /** Free places; below 0 while there are more holders than the maximum. */
+  /** The number of free slots. Negative if there are more holders than `max`. */
   readonly semaphore: number;
   readonly max: number;
-  /** In the order of their bytes: clients of locksmith search by halves. Null until there was one. */
+  /** Sorted bytewise, because locksmith clients use binary search. Null until the lock has had a holder. */
   readonly holders: readonly string[] | null;
 };
 
-/** A lock that nobody has used yet. */
 export const unused: Semaphore = { semaphore: 1, max: 1, holders: null };
 
-/** Undefined for what is no semaphore. Missing fields are 0 and null, as in Go. */
+/** Returns undefined if `text` is not a semaphore. As in Go, missing fields default to 0 or null. */
 export function readSemaphore(text: string): Semaphore | undefined {
   const json = parsed(text);
   if (typeof json !== 'object' || json === null || Array.isArray(json)) return undefined;
@@ -42,12 +42,12 @@ export function withoutHolder({ semaphore, max, holders }: Semaphore, id: string
   return { semaphore: semaphore + 1, max, holders: sorted(left) };
 }
 
-/** Holders stay, also when there are more of them than the new maximum. */
+/** Keeps all current holders, even if there are more than the new maximum. */
 export function withMax({ semaphore, max, holders }: Semaphore, wanted: number): Semaphore {
   return { semaphore: semaphore + wanted - max, max: wanted, holders };
 }
 
-/** As many places are free as the maximum and the holders leave. */
+/** Whether the free slots and the holders add up to the maximum. */
 export function addsUp({ semaphore, max, holders }: Semaphore): boolean {
   return semaphore + (holders?.length ?? 0) === max;
 }

@@ -1,4 +1,4 @@
-// The update status of this node, where its programs read and write it.
+// Reads and writes this node's update status file.
 import { TooLargeError, readLimitedSync, replaceFile, systemErrorCode } from '@corral/kit';
 import { LocksmithError } from './errors.js';
 import { idleUpdate, readUpdateStatus, updateStatusForm } from './update-status.js';
@@ -6,7 +6,10 @@ import type { UpdateStatus } from './update-status.js';
 
 const fileBytesMax = 64 * 1024;
 
-/** Throws LocksmithError E_UPDATE_STATUS for a text that is none, and the errors of the file system. */
+/**
+ * Throws LocksmithError (E_UPDATE_STATUS) if the content is invalid. A missing file means idle, and
+ * other file system errors are passed through.
+ */
 export function loadStatus(path: string): UpdateStatus {
   try {
     return readUpdateStatus(readLimitedSync(path, fileBytesMax).toString());

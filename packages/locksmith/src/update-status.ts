@@ -1,9 +1,10 @@
-// The status that update_engine tells, as the text of a file of the node: whatever updates a node writes it there,
-// from inside or from outside, and locksmithd reboots the node by it. Pure.
+// The text format of update_engine's status, which is stored in a file on the node. Whatever
+// updates the node, from inside or outside, writes the file, and locksmithd reads it to decide when
+// to reboot. No I/O.
 import { escapeControls } from '@corral/kit';
 import { LocksmithError } from './errors.js';
 
-/** Readers watch it, so replace it as a whole. Without the file there is nothing to tell: `idleUpdate`. */
+/** Readers watch this file, so replace it atomically. A missing file means `idleUpdate`. */
 export const updateStatusFile = '/run/update-engine/status';
 
 export const updateOperations = [
@@ -18,14 +19,14 @@ export const updateOperations = [
 ] as const;
 
 export type UpdateStatus = {
-  /** locksmithd reboots the node at UPDATE_STATUS_UPDATED_NEED_REBOOT, and at no other. */
+  /** locksmithd reboots the node only for UPDATE_STATUS_UPDATED_NEED_REBOOT. */
   readonly operation: (typeof updateOperations)[number];
-  /** Milliseconds since the Unix epoch, of which the text has whole seconds; 0 for never. */
+  /** Time of the last check in milliseconds since the Unix epoch, or 0 for never. The file stores whole seconds. */
   readonly checkedAt: number;
   /** From 0 to 1. */
   readonly progress: number;
   readonly newVersion: string;
-  /** Bytes. */
+  /** Size of the update in bytes. */
   readonly newSize: number;
 };
 
@@ -37,7 +38,7 @@ export const idleUpdate: UpdateStatus = {
   newSize: 0,
 };
 
-/** The lines of `update_engine_client -status`. */
+/** Formats a status like the output of `update_engine_client -status`. */
 export function updateStatusForm(status: UpdateStatus): string {
   const { operation, checkedAt, progress, newVersion, newSize } = status;
   return `LAST_CHECKED_TIME=${Math.floor(checkedAt / 1_000)}
@@ -48,12 +49,12 @@ NEW_SIZE=${newSize}
 `;
 }
 
-/** Lines that are missing say what `idleUpdate` says. Throws LocksmithError E_UPDATE_STATUS. */
+/** Missing fields get their values from `idleUpdate`. Throws LocksmithError (E_UPDATE_STATUS). */
 export function readUpdateStatus(text: string): UpdateStatus {
   const lines = new Map(
     text.split('\n').map((line) => {
       const end = line.indexOf('=');
-      // trim() takes away the byte order mark, too, with which some editors begin a file.
+      // trim() also removes the byte order mark that some editors put at the start of a file.
       return [line.slice(0, end).trim(), line.slice(end + 1).trim()] as const;
     }),
   );

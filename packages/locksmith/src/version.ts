@@ -1,3 +1,3 @@
-// The locksmith whose commands, settings and answers ours are.
+// The locksmith version whose commands, settings and output this package reproduces.
 
 export const version = '0.6.2';

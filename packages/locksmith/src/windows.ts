@@ -1,26 +1,27 @@
-// Reboot windows: times of the day or of the week, in the time zone of the machine, at which it may reboot. The
-// words of errors are those of locksmith 0.6.
+// Reboot windows: the daily or weekly periods, in the machine's time zone, during which it may
+// reboot. Error messages match locksmith 0.6.
 import { parseGoDuration } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { LocksmithError } from './errors.js';
 
 export type RebootWindow = {
-  /** 0 is Sunday; undefined for every day. */
+  /** 0 is Sunday. Undefined means every day. */
   readonly weekday: number | undefined;
   readonly hour: number;
   readonly minute: number;
   readonly lengthMs: number;
 };
 
-/** Milliseconds since the Unix epoch; both belong to it. */
+/** A time range in milliseconds since the Unix epoch. Both ends are inclusive. */
 export type Period = { readonly begin: number; readonly end: number };
 
 const dayMs = 24 * 3_600_000;
 const weekdays = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
 
 /**
- * `start` is `14:00` or `Thu 23:00`, and `length` a duration as Go has it: `1h30m`. Undefined when both are empty:
- * then the machine may reboot at any time. Throws LocksmithError E_REBOOT_WINDOW.
+ * Parses a `start` such as `14:00` or `Thu 23:00`, and a `length` that is a Go duration such as
+ * `1h30m`. Returns undefined if both are empty, meaning that the machine may reboot at any time.
+ * Throws LocksmithError (E_REBOOT_WINDOW).
  */
 export function parseWindow(start: string, length: string): RebootWindow | undefined {
   if (start === '' && length === '') return undefined;
@@ -40,15 +41,16 @@ export function parseWindow(start: string, length: string): RebootWindow | undef
 }
 
 /**
- * The window that is open now, or else the next one. On a day on which clocks are put forward, a start that they
- * leave out is as much later; of one that comes twice, the first counts.
+ * Returns the window that is open now, or else the next one. A start time that is skipped by a
+ * daylight saving change moves later by the size of the gap. If the start time occurs twice, the
+ * first occurrence is used.
  */
 export function currentOrNext(window: RebootWindow, clock: Pick<Clock, 'wallTime'>): Period {
   const { weekday, hour, minute, lengthMs } = window;
   const now = clock.wallTime();
   const today = new Date(now);
   const [year, month, date] = [today.getFullYear(), today.getMonth(), today.getDate()];
-  // One that began a week ago may still be open.
+  // Start a week back, because a window that opened then may still be open.
   for (let day = date - 7; ; day += 1) {
     const begin = new Date(year, month, day, hour, minute);
     const end = begin.getTime() + lengthMs;

@@ -1,4 +1,4 @@
-// Each command of locksmithctl: what it prints where, its exit code, and what it leaves in the store.
+// Tests each locksmithctl command: its stdout and stderr, its exit code, and what it writes to etcd.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ function run(line: string, io: Partial<Io> = {}): Promise<Ran> {
   return locksmithctl(line === '' ? [] : line.split(' '), { ...io, environment });
 }
 
-/** A time at which a machine has held the lock for long, or not. */
+/** Returns a clock that is `minutes` ahead, so that a lock appears to have been held that long. */
 function later(minutes: number): Partial<Io> {
   const wallTime = (): number => systemClock.wallTime() + minutes * 60_000;
   return { clock: { ...systemClock, wallTime } };
@@ -274,7 +274,7 @@ describe('options', () => {
 describe('without a connection', () => {
   it('it says which endpoints failed, and why', async () => {
     const url = await refusingUrl();
-    // Its time is over soon.
+    // Speed up the clock, so that the request times out quickly.
     const clock = { ...systemClock, now: () => systemClock.now() * 50 };
 
     const ran = await locksmithctl(['-endpoint', url, 'status'], { clock });

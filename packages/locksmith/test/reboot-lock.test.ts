@@ -1,4 +1,5 @@
-// The lock as others find it in the store, and under many clients at once.
+// Tests the reboot lock's value in etcd, as other clients see it, and its behavior under concurrent
+// use.
 import { ClientError, EtcdClient } from '@corral/etcd-client';
 import { seededPrng, systemClock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
@@ -165,7 +166,7 @@ it('status writes nothing', async () => {
 });
 
 describe('a change', () => {
-  /** The store, with something that happens at each write. */
+  /** Returns a client that passes each write of the lock key through `intercept`. */
   function withWrites(
     write: (pass: () => Promise<unknown>) => Promise<unknown>,
   ): RebootLockOptions['etcd'] {
@@ -238,7 +239,7 @@ it('50 machines at all members never hold more than 3 places', async () => {
 
   const first = await ask();
   const winners = machines.filter(({ id }) => first.includes(`${id} taken`));
-  // The others ask again while these leave.
+  // The other machines retry while the winners unlock.
   await Promise.all([ask(), ...winners.map(({ id, lock }) => lock.unlock(id))]);
 
   expect(winners).toHaveLength(3);

@@ -1,4 +1,4 @@
-// The answers of update_engine_client on a node that has no update_engine.
+// Tests update_engine_client on a node that has no update_engine.
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// The text of an update status: the lines of update_engine_client.
+// Tests the text format of the update status, which matches the output of update_engine_client.
 import { describe, expect, it } from 'vitest';
 import { idleUpdate, readUpdateStatus, updateStatusForm } from '@corral/locksmith';
 import type { UpdateStatus } from '@corral/locksmith';

@@ -1,4 +1,5 @@
-// Reboot windows in a time zone that changes its clocks: Berlin, on 29 March and 25 October 2026.
+// Tests reboot windows in a time zone with daylight saving time: Berlin, which changes on 29 March
+// and 25 October 2026.
 import { ManualClock } from '@corral/kit/testing';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { currentOrNext, parseWindow } from '../src/index.js';
@@ -7,7 +8,7 @@ beforeEach(() => {
   vi.stubEnv('TZ', 'Europe/Berlin');
 });
 
-/** The period at a time, both in UTC. */
+/** Returns the current or next period at `now`. Both are in UTC. */
 function periodAt(now: string, start: string, length: string): string {
   const window = parseWindow(start, length);
   if (window === undefined) throw new Error('no window');
@@ -17,7 +18,7 @@ function periodAt(now: string, start: string, length: string): string {
 }
 
 describe('a window', () => {
-  // In January, whose 7th is a Wednesday.
+  // All dates are in January 2026. The 7th is a Wednesday.
   it.each([
     ['is ahead today', '07T10:00', '14:00', '1h', '07T13:00 07T14:00'],
     ['is open', '07T13:30', '14:00', '1h', '07T13:00 07T14:00'],

@@ -1,4 +1,4 @@
-// The names that other packages may use.
+// The package's public API.
 export { Supervisor } from './supervisor/supervisor.js';
 export type { SupervisorOptions } from './supervisor/supervisor.js';
 export type { BootOptions, UnitCommand } from './supervisor/boot.js';
@@ -16,7 +16,7 @@ export { systemctlUnits } from './manager/systemctl.js';
 export {
   controlSocket,
   controlVariable,
-  // Their former names.
+  // Former names of the two exports above.
   controlSocket as doorInside,
   controlVariable as doorVariable,
   unitsOfThisNode,

@@ -1,5 +1,5 @@
-// Processes that exist only in a list: what was started and signalled, in order; ends are up to the
-// test, or to a script by program.
+// An in-memory `Processes` that records starts and signals in order. A process exits when the test
+// says so, or as scripted for its program.
 import type { NotifySocket } from '../src/processes/notify-socket.js';
 import type { ListedProcess } from '../src/processes/process-table.js';
 import type {
@@ -12,7 +12,7 @@ import type {
 type Fake = { readonly request: ProcessRequest; end: (exit: ProcessExit) => void; alive: boolean };
 
 export class FakeProcesses implements Processes {
-  /** "start PATH WORDS" and "SIGNAL PATH", as they came. */
+  /** "start PATH ARGS" and "SIGNAL PATH" events, in order. */
   readonly events: string[] = [];
   readonly #processes = new Map<number, Fake>();
   readonly #scripts = new Map<string, ProcessExit>();
@@ -21,17 +21,17 @@ export class FakeProcesses implements Processes {
   readonly #sockets = new Map<string, (text: string) => void>();
   #next = 1000;
 
-  /** Programs of this path end at once. */
+  /** Makes the program at `path` exit as soon as it starts. */
   ends(path: string, exit: Partial<ProcessExit>): void {
     this.#scripts.set(path, { code: exit.signal === undefined ? 0 : null, signal: null, ...exit });
   }
 
-  /** Programs of this path do not end by SIGTERM. */
+  /** Makes the program at `path` ignore SIGTERM. */
   ignoresTerm(path: string): void {
     this.#stubborn.add(path);
   }
 
-  /** Programs of this path leave these behind, each in a group of its own, and end. */
+  /** Makes the program at `path` start `children`, each in its own group, and then exit. */
   forks(path: string, ...children: readonly string[]): void {
     this.#children.set(path, children);
     this.ends(path, {});
@@ -61,7 +61,7 @@ export class FakeProcesses implements Processes {
     return { pid, exited };
   }
 
-  /** The living process of `path` starts another one, in a group of its own. */
+  /** Makes the running process of `path` start a child in its own group. */
   startBeside(path: string, file: string): void {
     this.start({ ...this.#living(path).request, file, words: [] });
   }
@@ -101,12 +101,12 @@ export class FakeProcesses implements Processes {
     return Promise.resolve({ close: () => void this.#sockets.delete(path) });
   }
 
-  /** The living process of this path says something about itself. */
+  /** Sends an sd_notify(3) message from the running process of `path`. */
   notify(path: string, text: string): void {
     this.#sockets.get(this.#living(path).request.environment['NOTIFY_SOCKET'] ?? '')?.(text);
   }
 
-  /** How many sockets are open. */
+  /** The number of open notify sockets. */
   get sockets(): number {
     return this.#sockets.size;
   }
@@ -116,17 +116,17 @@ export class FakeProcesses implements Processes {
     return [...this.#processes].find(([, fake]) => fake === living)![0];
   }
 
-  /** Ends the living process of this path by itself. */
+  /** Makes the running process of `path` exit spontaneously. */
   end(path: string, exit: Partial<ProcessExit>): void {
     this.#living(path).end({ code: exit.signal === undefined ? 0 : null, signal: null, ...exit });
   }
 
-  /** The living process of this path says READY=1. */
+  /** Makes the running process of `path` write READY=1 to its pipe. */
   ready(path: string): void {
     this.#living(path).request.onReady?.();
   }
 
-  /** The process that was started last ends. */
+  /** Makes the most recently started process exit. */
   endLast(exit: Partial<ProcessExit>): void {
     [...this.#processes.values()].at(-1)?.end({ code: null, signal: null, ...exit });
   }

@@ -1,4 +1,4 @@
-// A root with units, and a supervisor over it; for the tests of this package.
+// Test fixtures that provide a temporary root directory for units and a supervisor on top of it.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -17,21 +17,21 @@ import { FakeProcesses } from './fake-processes.js';
 export type NodeRoot = AsyncDisposable & {
   readonly path: string;
   readonly log: RecordingLog;
-  /** "UNIT STATE", as they came. */
+  /** "UNIT STATE" changes, in order. */
   readonly changes: readonly string[];
   readonly supervisor: Supervisor;
-  /** The part that programs of the node reach. */
+  /** The interface that the node's programs use. */
   readonly control: NodeControl;
-  /** "reboot" and "turn off", as programs of the node asked for them. */
+  /** The "reboot" and "turn off" requests from the node's programs. */
   readonly orders: readonly string[];
   put(path: string, text: string): void;
-  /** Below /etc/systemd/system. */
+  /** Writes a unit file to /etc/systemd/system. */
   unit(name: string, text: string): void;
   stateOf(name: string): string | undefined;
   reasonOf(name: string): string | undefined;
   detailOf(name: string): string | undefined;
   logOf(name: string): string;
-  /** "active running" */
+  /** Returns the active state and sub-state, such as "active running". */
   subStateOf(name: string): Promise<string>;
 };
 
@@ -99,7 +99,7 @@ export type FakeNode = NodeRoot & {
   readonly clock: ManualClock;
 };
 
-/** A node with units by name; its processes exist in a list only, and its clock moves when told to. */
+/** Creates a node with the given unit files, fake processes and a manual clock. */
 export function fakeNode(units: Readonly<Record<string, string>> = {}): FakeNode {
   const processes = new FakeProcesses();
   const clock = new ManualClock();
@@ -108,18 +108,18 @@ export function fakeNode(units: Readonly<Record<string, string>> = {}): FakeNode
   return Object.assign(node, { processes, clock });
 }
 
-/** A node like that with a.service, whose [Service] has these lines. */
+/** Creates a `fakeNode` with one unit, a.service, whose [Service] section has these lines. */
 export function serviceNode(lines: string): FakeNode {
   return fakeNode({ 'a.service': `[Service]\n${lines}\n` });
 }
 
-/** Waits for real processes. */
+/** Polls in real time, for tests with real processes. */
 export async function until(what: string, check: () => boolean): Promise<void> {
   const attempt = (): true | undefined => check() || undefined;
   await poll(attempt, { clock: systemClock, timeoutMs: 20_000, intervalMs: 20, what });
 }
 
-/** Lets promises settle. */
+/** Lets pending promises settle. */
 export async function settled(): Promise<void> {
   for (let i = 0; i < 20; i += 1) await new Promise((resolve) => setImmediate(resolve));
 }

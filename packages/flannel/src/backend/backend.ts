@@ -1,25 +1,26 @@
-// The ways in which packets get from node to node. Each is a pure function from leases to what the kernel needs.
+// The interface of backends, which carry packets between nodes. Each is a pure function from leases
+// to the desired kernel state.
 import type { BackendNote, Lease } from '../lease.js';
 import type { Subnet } from '../subnet.js';
 import type { Device, Wiring } from './wiring.js';
 
-/** How other nodes reach this one. */
+/** The interface and addresses through which other nodes reach this one. */
 export type Reach = {
   readonly publicIp: string;
-  /** The interface to other nodes, its address and its MTU. */
+  /** The name of the interface, followed by its address and its MTU. */
   readonly iface: string;
   readonly address: string;
   readonly mtu: number;
-  /** The network of that address: its machines need no router between them. */
+  /** The local network of `address`, whose machines are reachable without a router. */
   readonly network?: Subnet | undefined;
 };
 
 export type Backend = {
-  /** Undefined for alloc, which moves no packets. */
+  /** The backend data to publish in the lease. Undefined for alloc, which forwards no packets. */
   readonly note: BackendNote | undefined;
-  /** For containers. */
+  /** The MTU for containers. */
   readonly mtu: number;
   readonly device?: Device;
-  /** `otherLeases` are the leases of this backend that other nodes have. */
+  /** `otherLeases` are the leases of other nodes that use this backend. */
   readonly wiring: (own: Subnet, others: readonly Lease[]) => Wiring;
 };

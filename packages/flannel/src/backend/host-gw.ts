@@ -1,10 +1,11 @@
-// host-gw: a route to the subnet of each other node, with that node as the gateway. (flannel 0.6, backend/hostgw)
+// The host-gw backend, which routes each other node's subnet with that node as the gateway (flannel
+// 0.6, backend/hostgw).
 import { FlannelError } from '../errors.js';
 import { formatSubnet } from '../subnet.js';
 import type { Backend, Reach } from './backend.js';
 import { routeEntry } from './present.js';
 
-/** Throws FlannelError E_BACKEND where the others cannot use this node as a gateway. */
+/** Throws `FlannelError` E_BACKEND if other nodes cannot use this node as a gateway. */
 export function hostGw({ publicIp, address, iface, mtu }: Reach): Backend {
   if (publicIp !== address) {
     throw new FlannelError(

@@ -1,4 +1,5 @@
-// Brings the kernel to what a backend needs, with few programs: each takes all its commands at once.
+// Applies a backend's desired state to the kernel. Commands are batched, so only a few processes
+// are spawned.
 import { FlannelError } from '../errors.js';
 import { planDevices, planWiring } from './plan.js';
 import { questions, readPresent } from './present.js';
@@ -7,8 +8,8 @@ import type { Run } from './run.js';
 import type { Device, Wiring } from './wiring.js';
 
 /**
- * Changes only what differs. Throws FlannelError E_PROGRAM that tells which commands have failed, after the others
- * were carried out.
+ * Changes only what differs. If commands fail, the others still run, and a `FlannelError` E_PROGRAM
+ * then lists the failures.
  */
 export async function wire(run: Run, wanted: () => Wiring): Promise<void> {
   const present = await look(run);
@@ -17,7 +18,7 @@ export async function wire(run: Run, wanted: () => Wiring): Promise<void> {
   if (failures.length > 0) throw new FlannelError('E_PROGRAM', failures.join('; '));
 }
 
-/** Makes the device alone, and leaves its entries as they are. */
+/** Creates or updates only the device, and leaves its entries unchanged. */
 export async function wireDevice(run: Run, device: Device, { devices }: Present): Promise<void> {
   const { commands } = planDevices(device, devices);
   const failures = await carryOut(run, 'ip', commands);
@@ -31,7 +32,7 @@ export async function look(run: Run): Promise<Present> {
   return readPresent(answers, await run(['bridge', '-json', 'fdb', 'show']));
 }
 
-/** Gives a text for each command that has failed. */
+/** Runs the commands and returns a message for each one that failed. */
 async function carryOut(
   run: Run,
   program: 'ip' | 'bridge',
@@ -47,7 +48,7 @@ async function carryOut(
   }
 }
 
-/** The complaints come before the number of their line: `Command failed -:2`. */
+/** In batch mode, each error message is followed by the command's line number, as in `Command failed -:2`. */
 function failuresOf(
   program: string,
   commands: readonly string[],

@@ -1,4 +1,4 @@
-// The backend that the configuration of the network names, if this machine can have it.
+// Opens the backend that the network configuration selects, if this machine supports it.
 import { errorMessage } from '@corral/kit';
 import { FlannelError } from '../errors.js';
 import type { NetworkConfig } from '../network-config.js';
@@ -11,7 +11,7 @@ import { noWiring } from './wiring.js';
 
 const known = '"host-gw", "vxlan" and "alloc", which does not forward packets';
 
-/** Throws FlannelError with the reason and the cure. */
+/** Throws a `FlannelError` with the reason and a remedy if the backend cannot be used. */
 export async function openBackend(config: NetworkConfig, reach: Reach, run: Run): Promise<Backend> {
   switch (config.backendType) {
     case 'alloc':

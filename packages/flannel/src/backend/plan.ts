@@ -1,9 +1,9 @@
-// The commands that lead from what the kernel has to what a backend needs. Pure.
+// Computes the commands that take the kernel from its current state to the desired state. Pure.
 import type { Present, PresentDevice } from './present.js';
 import { deviceAlias, routeProtocol } from './wiring.js';
 import type { Device, Wiring } from './wiring.js';
 
-/** Lines for the batch modes of both programs. Those of `ip` come first. */
+/** Batch input for `ip` and `bridge`. The `ip` commands must run first. */
 export type Commands = { readonly ip: readonly string[]; readonly bridge: readonly string[] };
 
 export function planWiring(wanted: Wiring, present: Present): Commands {
@@ -16,7 +16,7 @@ export function planWiring(wanted: Wiring, present: Present): Commands {
   };
 }
 
-/** The kernel forgets all entries of the devices that are gone, or made anew. */
+/** `removedDevices` lists the devices that are deleted or recreated. The kernel drops all their entries. */
 export function planDevices(
   wanted: Device | undefined,
   present: readonly PresentDevice[],
@@ -54,7 +54,7 @@ function isSame(wanted: Device, present: PresentDevice): boolean {
   );
 }
 
-/** An entry with the key of an old one replaces that, so no packet is lost between the two. */
+/** An entry with the same key as an old one replaces it atomically, so no packet is lost in between. */
 function planEntries(wanted: readonly string[], present: readonly string[]): readonly string[] {
   const had = new Set(present);
   const keys = new Set(wanted.map(keyOf));

@@ -1,4 +1,4 @@
-// Reads what the kernel has of flanneld, from the JSON of `ip` and `bridge`. Pure.
+// Parses flanneld's part of the kernel state from the JSON output of `ip` and `bridge`. Pure.
 import { deviceAlias, routeProtocol } from './wiring.js';
 import type { Device } from './wiring.js';
 
@@ -9,13 +9,13 @@ export type PresentDevice = Device & {
 };
 
 export type Present = {
-  /** All of vxlan: other programs may have some. */
+  /** All vxlan devices, including those of other programs. */
   readonly devices: readonly PresentDevice[];
-  /** The routes of flanneld, and what there is on its devices, as texts of `Wiring`. */
+  /** flanneld's routes and the entries on its devices, in the format of `Wiring`. */
   readonly entries: readonly string[];
 };
 
-/** For `ip -json -details -batch`, which answers each with an array. */
+/** Input for `ip -json -details -batch`, which prints one array per command. */
 export const questions = [
   `route show proto ${routeProtocol}`,
   'neigh show nud permanent',
@@ -51,7 +51,7 @@ type VxlanJson = {
 };
 type ForwardingJson = { readonly ifname: string; readonly mac: string; readonly dst?: string };
 
-/** `fdbOutput` is the answer to `bridge -json fdb show`, or empty. */
+/** `fdbOutput` is the output of `bridge -json fdb show`, or empty. */
 export function readPresent(answers: string, forwarding: string): Present {
   const [routes = [], neighbours = [], addresses = []] = answers
     .split('\n')

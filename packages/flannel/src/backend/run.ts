@@ -1,11 +1,12 @@
-// Runs the programs of the machine that change its network.
+// Runs the system programs that configure the machine's network.
 import { execFile } from 'node:child_process';
 import { errorMessage } from '@corral/kit';
 import { FlannelError } from '../errors.js';
 
 /**
- * Gives what the program writes. `input` are lines for it. Throws FlannelError E_PROGRAM with its complaint, and
- * E_NO_PROGRAM when there is none.
+ * Runs a program with `input` as the lines of its standard input, and resolves to its output.
+ * Throws `FlannelError` E_PROGRAM with its error output if it fails, or E_NO_PROGRAM if it is not
+ * installed.
  */
 export type Run = (words: readonly string[], input?: readonly string[]) => Promise<string>;
 
@@ -16,7 +17,7 @@ const packages: Readonly<Record<string, string>> = {
   'iptables-restore': 'iptables',
 };
 
-/** A program that hangs must not keep the next round from beginning. */
+/** A hanging program must not block the next round. */
 const timeoutMs = 20_000;
 
 export const runProgram: Run = ([name = '', ...words], input = []) =>
@@ -30,7 +31,7 @@ export const runProgram: Run = ([name = '', ...words], input = []) =>
         reject(new FlannelError('E_PROGRAM', complaint, { cause: error }));
       }
     });
-    // It may end before it has read all.
+    // The program may exit before it has read all its input.
     child.stdin?.on('error', () => undefined);
     child.stdin?.end(input.map((line) => `${line}\n`).join(''));
   });
@@ -39,7 +40,7 @@ export function isMissingProgram(error: unknown): boolean {
   return error instanceof FlannelError && error.code === 'E_NO_PROGRAM';
 }
 
-/** For a node that is plain processes. */
+/** The runner for process nodes, which share the host's network and must not change it. */
 export const refuseRun: Run = () => {
   const why = 'this node shares the network of the host, so flanneld does not change its routes';
   const cure = 'Write "Backend":{"Type":"alloc"}, or run the nodes as containers';

@@ -1,5 +1,6 @@
-// vxlan: packets to other nodes travel inside UDP, through a device whose entries name the node of each subnet. None of
-// them expires, so traffic goes on while flanneld is down. (flannel 0.28, backend/vxlan)
+// The vxlan backend, which tunnels packets to other nodes in UDP through a device whose entries map
+// each subnet to its node. The entries never expire, so traffic continues while flanneld is down
+// (flannel 0.28, backend/vxlan).
 import { FlannelError } from '../errors.js';
 import type { Holder, Lease } from '../lease.js';
 import type { NetworkConfig } from '../network-config.js';
@@ -8,12 +9,12 @@ import type { Backend, Reach } from './backend.js';
 import { addressEntry, forwardingEntry, neighbourEntry, routeEntry } from './present.js';
 import type { Device } from './wiring.js';
 
-/** The headers of Ethernet, IPv4, UDP and VXLAN. */
+/** The combined size of the Ethernet, IPv4, UDP and VXLAN headers. */
 const overhead = 50;
 
 /**
- * `existingDevices` are the devices that the kernel has. Throws FlannelError E_NETWORK_CONFIG for options of the network that
- * are none.
+ * `existingDevices` are the kernel's current vxlan devices. Throws `FlannelError` E_NETWORK_CONFIG
+ * for invalid backend options.
  */
 export function vxlan(
   config: Pick<NetworkConfig, 'backendOptions'>,
@@ -28,7 +29,7 @@ export function vxlan(
     mac: macOf(reach.publicIp, known?.mac),
     mtu: reach.mtu - overhead,
     vni,
-    // The port of Linux before the standard had one, which flannel uses.
+    // flannel uses Linux's default port, which predates the standard one.
     port: numberOf(config, 'Port', 65_535) || 8_472,
     local: reach.address,
     parent: reach.iface,
@@ -69,7 +70,7 @@ function entriesFor({ subnet, holder }: Lease, device: string): readonly string[
   ];
 }
 
-/** Undefined where it is no address: leases are what anybody has written. */
+/** Returns undefined unless the lease has a valid MAC address. Anyone can write anything into a lease. */
 function tunnelMacOf({ backend }: Holder): string | undefined {
   const { VtepMAC: mac } = (backend?.data ?? {}) as { readonly VtepMAC?: unknown };
   const isMac = typeof mac === 'string' && /^([\da-f]{2}:){5}[\da-f]{2}$/i.test(mac);
@@ -79,11 +80,13 @@ function tunnelMacOf({ backend }: Holder): string | undefined {
 const ownPrefix = '0e:f1:';
 
 /**
- * That of the device which another flanneld has made: flannel 0.6 on other nodes sends to it for up to a minute after a
- * change. Else one that is the same after each start, and another one for each node of a network.
+ * Keeps the MAC of a device that another flanneld created, because flannel 0.6 on other nodes keeps
+ * sending to it for up to a minute after a change. Otherwise derives the MAC from the public IP, so
+ * it is stable across restarts and unique within the network.
  */
 function macOf(publicIp: string, known: string | undefined): string {
-  // One of ours says which address the node had, which another node may have by now.
+  // Do not keep a generated MAC. It encodes the node's previous address, which another node may
+  // have by now.
   if (known !== undefined && !known.startsWith(ownPrefix)) return known;
   const bytes = publicIp.split('.').map((part) => Number(part).toString(16).padStart(2, '0'));
   return `${ownPrefix}${bytes.join(':')}`;

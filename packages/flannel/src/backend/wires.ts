@@ -1,5 +1,5 @@
-// Keeps the kernel at what the leases say: after each change of them, and from time to time, since others may
-// change routes, too.
+// Keeps the kernel's routes in sync with the leases. It runs after every lease change, and
+// periodically because other programs may change routes too.
 import { Rounds } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { LeaseChanges } from '../lease-changes.js';
@@ -13,7 +13,7 @@ import type { Run } from './run.js';
 import { noWiring } from './wiring.js';
 
 export type WiresOptions = {
-  /** One with a note. */
+  /** A backend that forwards packets, so its `info` is set. */
   readonly backend: Backend;
   readonly reach: Reach;
   readonly run: Run;
@@ -25,14 +25,14 @@ export class Wires {
   readonly #options: WiresOptions;
   readonly #others = new Map<string, Lease>();
   #own: Subnet | undefined;
-  /** Undefined before the node has a subnet: until then the kernel keeps what it has. */
+  /** Undefined until the node has a subnet. Until then, the kernel state is left unchanged. */
   #rounds: Rounds | undefined;
 
   constructor(options: WiresOptions) {
     this.#options = options;
   }
 
-  /** To be told before the leases of others. */
+  /** Must be called before `change` reports the leases of other nodes. */
   setSubnet(own: Subnet): void {
     this.#own = own;
     this.#wake();
@@ -44,7 +44,7 @@ export class Wires {
     for (const lease of added) {
       const { subnet, holder } = lease;
       this.#others.delete(leaseName(subnet));
-      // A subnet can be reserved for this node that it does not use.
+      // A subnet may be reserved for this node without being the one that it uses.
       if (holder === undefined || holder.publicIp === reach.publicIp) continue;
       if (holder.backend?.type === backend.note?.type) {
         this.#others.set(leaseName(subnet), lease);
@@ -59,7 +59,7 @@ export class Wires {
     this.#wake();
   }
 
-  /** Routes that are there stay, so that traffic goes on. */
+  /** Leaves the routes in place, so that traffic continues. */
   async close(): Promise<void> {
     await this.#rounds?.close();
   }

@@ -1,9 +1,12 @@
-// The needs of a backend in the kernel, as texts that `ip` and `bridge` take. Pure.
+// The kernel state that a backend needs, in the syntax of `ip` and `bridge`. Pure.
 
-/** By it flanneld knows its routes. Other programs use other numbers. (rtnetlink(7), rtm_protocol) */
+/**
+ * The protocol number that marks flanneld's routes. Other programs use other numbers (rtnetlink(7),
+ * rtm_protocol).
+ */
 export const routeProtocol = 168;
 
-/** By it flanneld knows its devices. */
+/** The alias that marks flanneld's devices. */
 export const deviceAlias = 'corral-flanneld';
 
 export type Device = {
@@ -12,7 +15,7 @@ export type Device = {
   readonly mtu: number;
   readonly vni: number;
   readonly port: number;
-  /** The address from which its packets go to other nodes, and the interface that has it. */
+  /** The source address of tunneled packets. `parent` is the interface that has this address. */
   readonly local: string;
   readonly parent: string;
 };
@@ -20,13 +23,16 @@ export type Device = {
 export type Wiring = {
   readonly device?: Device | undefined;
   /**
-   * `route 10.1.2.0/24 via 10.0.0.2 dev eth0`: a table, a key of which there is one, and the rest. `replace` or
-   * `del` behind the first word makes it a command.
+   * Entries such as `route 10.1.2.0/24 via 10.0.0.2 dev eth0`, which consist of a table, a unique
+   * key and attributes. Inserting `replace` or `del` after the table turns an entry into a command.
    */
   readonly entries: readonly string[];
 };
 
-/** Removes what flanneld leaves in the kernel. The device stays, and with it the address that other nodes know. */
+/**
+ * Returns the shell command that removes what flanneld leaves in the kernel. It keeps the device,
+ * and thereby the MAC address that other nodes know.
+ */
 export function removalOf(device: Device | undefined): string {
   const routes = `ip route flush proto ${routeProtocol}`;
   return device === undefined

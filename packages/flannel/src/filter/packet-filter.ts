@@ -1,4 +1,4 @@
-// Keeps the rules of iptables: other programs may flush them.
+// Maintains the iptables rules, and restores them periodically because other programs may flush them.
 import { Rounds } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { isMissingProgram } from '../backend/run.js';
@@ -37,24 +37,24 @@ export class PacketFilter {
     this.#rounds.wake();
   }
 
-  /** The rules stay. */
+  /** Leaves the rules in place. */
   close(): Promise<void> {
     return this.#rounds.close();
   }
 }
 
-/** Without needs, all rules are removed. */
+/** Applies the rules for `settings`, or removes all rules if it is undefined. */
 export async function filterPackets(run: Run, needs: FilterNeeds | undefined): Promise<void> {
   try {
     const commands = planFilter(needs, await run(['iptables-save']));
     if (commands.length > 0) await run(['iptables-restore', '--wait=5', '--noflush'], commands);
   } catch (error) {
-    // Without iptables, nobody has rules that drop packets.
+    // Without iptables no rules drop packets either, so its absence only matters for masquerading.
     if (needs?.masquerades === true || !isMissingProgram(error)) throw error;
   }
 }
 
-/** Throws FlannelError E_NO_PROGRAM where there is no iptables. */
+/** Throws `FlannelError` E_NO_PROGRAM if iptables is not installed. */
 export async function checkMasquerading(run: Run): Promise<void> {
   try {
     await run(['iptables-save']);

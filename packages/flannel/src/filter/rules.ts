@@ -1,23 +1,26 @@
-// The rules of iptables that the containers of a network need, in chains of their own. Pure.
+// Computes the iptables rules that a network's containers need, which live in dedicated chains. Pure.
 import { formatSubnet } from '../subnet.js';
 import type { Subnet } from '../subnet.js';
 
 export type FilterNeeds = {
   readonly network: Subnet;
   readonly own: Subnet;
-  /** Whether addresses of containers are hidden from all that is outside of the network. */
+  /** Whether container addresses are masqueraded in traffic that leaves the network. */
   readonly masquerades: boolean;
-  /** Whether packets of containers pass. Docker lets this machine drop what it does not know. */
+  /**
+   * Whether to accept forwarded container packets. Docker makes the machine drop forwarded packets
+   * that it does not know.
+   */
   readonly forwards: boolean;
 };
 
-/** In the table nat and in the table filter. */
+/** The name of the chain in both the nat and the filter table. */
 const chain = 'CORRAL-FLANNEL';
 
-/** On a node of a cluster, faults on its links come before all else. */
+/** Matches the jumps to Corral's fault chains. On a cluster node, link faults must come before all other rules. */
 const faults = /^-A FORWARD -j CORRAL(-IN)?$/;
 
-/** As iptables-save writes them: so it shows whether they are there. */
+/** Spells the rules exactly as iptables-save does, so that its output shows whether they exist. */
 function rulesFor(needs: FilterNeeds | undefined): Readonly<Record<string, Rules>> {
   const { masquerades = false, forwards = false } = needs ?? {};
   const network = needs === undefined ? '' : formatSubnet(needs.network);
@@ -29,7 +32,7 @@ function rulesFor(needs: FilterNeeds | undefined): Readonly<Record<string, Rules
       rules: [
         `-s ${network} -d ${network} -j RETURN`,
         `-s ${network} ! -d 224.0.0.0/4 ${hide}`,
-        // Containers see who has sent a packet that another machine routes to them.
+        // Let containers see the real sender of a packet that another machine routes to them.
         `! -s ${network} -d ${own} -j RETURN`,
         `! -s ${network} -d ${network} ${hide}`,
       ].filter(() => masquerades),
@@ -44,8 +47,9 @@ function rulesFor(needs: FilterNeeds | undefined): Readonly<Record<string, Rules
 type Rules = { readonly from: string; readonly rules: readonly string[] };
 
 /**
- * The input for `iptables-restore --noflush` that leads from `saved`, the output of iptables-save, to what is needed;
- * nothing when all is there. Without needs, all is removed.
+ * Returns the input for `iptables-restore --noflush` that turns `saved` (the output of
+ * iptables-save) into the required rules, or nothing if they are in place. If `settings` is
+ * undefined, the input removes all rules.
  */
 export function planFilter(needs: FilterNeeds | undefined, saved: string): readonly string[] {
   return Object.entries(rulesFor(needs)).flatMap(([table, { from, rules }]) => {
@@ -60,7 +64,8 @@ export function planFilter(needs: FilterNeeds | undefined, saved: string): reado
       return isThere ? [`*${table}`, ...removal, 'COMMIT'] : [];
     }
     if (jumps && have.join('\n') === wanted.join('\n')) return [];
-    // The first line makes the chain, or empties it. What comes first wins over the rules of Docker.
+    // The ":chain" line creates or flushes the chain. The jump is inserted early so that it takes
+    // precedence over Docker's rules.
     const before = present.filter((line) => faults.test(line)).length;
     const first = `-I ${from}${before === 0 ? '' : ` ${before + 1}`} -j ${chain}`;
     const added = [`:${chain} - [0:0]`, ...wanted, ...(jumps ? [] : [first])];

@@ -1,4 +1,5 @@
-// The parts of flanneld as one running thing, without process and signals.
+// Assembles the components of flanneld into a running daemon. `main.ts` handles the process and its
+// signals.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { errorMessage, readLimitedSync, replaceFile } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
@@ -29,25 +30,28 @@ export type FlanneldOptions = {
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;
-  /** Called when the file of the subnet has been written, each time. */
+  /** Called every time the subnet file has been written. */
   readonly onReady: () => void;
-  /** Called when it says something else than before, also than before this start. */
+  /** Called when the subnet file's contents change, including a change from what a previous run wrote. */
   readonly onChange: (text: string) => void;
-  /** Why it cannot begin yet. */
+  /** Called with the reason why flanneld cannot start yet. */
   readonly onWait?: (reason: string) => void;
-  /** Others go on without a subnet after so many seconds; undefined when they wait. */
+  /**
+   * After this long without a usable configuration, `onLate` is called so that dependent services
+   * can start without a subnet. If undefined, they keep waiting.
+   */
   readonly patienceSeconds?: number | undefined;
   readonly onLate?: () => void;
 };
 
 export type Flanneld = {
-  /** A command that removes the routes to other nodes; undefined where there are none. */
+  /** A shell command that removes the routes to other nodes, or undefined if the backend sets none. */
   readonly removal: string | undefined;
-  /** Lease, routes and rules stay, so that traffic goes on. */
+  /** Leaves the lease, routes and rules in place, so that traffic continues. */
   readonly close: () => Promise<void>;
 };
 
-/** Rejects only when `signal` aborts before there is a configuration. */
+/** Rejects only if `signal` aborts before a configuration is available. */
 export async function startFlanneld(
   options: FlanneldOptions,
   signal: AbortSignal,
@@ -77,7 +81,7 @@ export async function startFlanneld(
     previous: previousSubnet(options.subnetFile),
     onSubnet(own) {
       const { network } = config;
-      // Throws where it cannot write: the kernel stays as it is then.
+      // This throws if the file cannot be written, in which case the kernel is left unchanged.
       tell(options, subnetFileText({ network, subnet: own, mtu: backend.mtu, ipMasq }), isLate);
       wires?.setSubnet(own);
       const needs = { network, own, forwards, masquerades: ipMasq };
@@ -96,7 +100,7 @@ export async function startFlanneld(
   };
 }
 
-/** Removes what any flanneld of Corral has changed in the network of the machine. */
+/** Undoes all changes that any Corral flanneld has made to the machine's network. */
 export async function cleanMachine(run: Run): Promise<void> {
   await wire(run, () => noWiring).catch((error: unknown) => {
     if (!isMissingProgram(error)) throw error;
@@ -104,7 +108,10 @@ export async function cleanMachine(run: Run): Promise<void> {
   await filterPackets(run, undefined);
 }
 
-/** The first subnet is a change for those that have gone on without one. */
+/**
+ * Writes the subnet file. After a configuration timeout, even the first subnet counts as a change,
+ * because dependent services have started without one.
+ */
 function tell(
   { subnetFile, onReady, onChange }: FlanneldOptions,
   text: string,
@@ -116,14 +123,14 @@ function tell(
   if ((isLate || before !== undefined) && before !== text) onChange(text);
 }
 
-/** Those of another backend that the network had before. */
+/** Removes the routes and devices of a backend that the network used earlier. */
 async function removeOldWires(run: Run, logger: Logger): Promise<void> {
   await wire(run, () => noWiring).catch((error: unknown) => {
     logger.debug('cannot look for routes of another backend', { error: errorMessage(error) });
   });
 }
 
-/** Docker has it until it starts again. */
+/** Returns the subnet from the last run, which Docker keeps using until it restarts. */
 function previousSubnet(file: string): Subnet | undefined {
   try {
     return parseSubnetFile(textOf(file) ?? '').subnet;
@@ -142,7 +149,7 @@ function textOf(file: string): string | undefined {
 
 const setting = '/proc/sys/net/ipv4/ip_forward';
 
-/** A node passes packets on between its containers and other nodes only if its kernel forwards. */
+/** A node routes packets between its containers and other nodes only if IP forwarding is enabled. */
 function forwardPackets(logger: Logger): void {
   try {
     if (readFileSync(setting, 'utf8').trim() !== '0') return;

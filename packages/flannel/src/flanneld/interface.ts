@@ -1,4 +1,5 @@
-// The interface by which a node reaches the others, and the address that they know. (flannel 0.6, network/manager.go)
+// Selects the interface through which a node reaches the others, and the public address that they
+// use (flannel 0.6, network/manager.go).
 import { readFileSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -10,14 +11,14 @@ import { parseSubnet } from '../subnet.js';
 type Interfaces = ReturnType<typeof networkInterfaces>;
 
 export type ReachSettings = {
-  /** Names or addresses, with commas between. The first one that is there counts. */
+  /** Comma-separated interface names or addresses. The first one that exists is used. */
   readonly iface: string;
-  /** For a name or an address, where `iface` has none that is there. */
+  /** A pattern for an interface name or address, used if nothing in `iface` exists. */
   readonly ifaceRegex?: string;
   readonly publicIp: string;
 };
 
-/** Settings may be empty. Throws FlannelError E_FLANNELD_CONFIG. */
+/** Any setting may be empty. Throws `FlannelError` E_FLANNELD_CONFIG if no usable interface is found. */
 export function findReach(
   { iface, ifaceRegex = '', publicIp }: ReachSettings,
   machine: { readonly interfaces?: Interfaces; readonly routes?: string } = {},
@@ -98,7 +99,7 @@ function mtuOf(name: string): number {
   try {
     return Number(readFileSync(`/sys/class/net/${name}/mtu`, 'utf8'));
   } catch {
-    // That of Ethernet.
+    // Fall back to Ethernet's MTU.
     return 1_500;
   }
 }

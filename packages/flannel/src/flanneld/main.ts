@@ -1,4 +1,4 @@
-// The flanneld process: settings, signals and readiness.
+// The entry point of flanneld, which handles settings, signals and readiness notification.
 import { EtcdClient, readEndpointList } from '@corral/etcd-client';
 import {
   dialMapFrom,
@@ -62,7 +62,7 @@ async function main(): Promise<void> {
     publicIp: settings['public-ip'],
   });
   const registry = new LeaseRegistry({ etcd: connect(settings), prefix: settings['etcd-prefix'] });
-  // A node that is plain processes has no network of its own.
+  // A process node has no network of its own.
   const run = process.env[dialVariable] === undefined ? runProgram : refuseRun;
   const closing = new AbortController();
   let isLate = false;
@@ -101,7 +101,7 @@ async function main(): Promise<void> {
   const stop = async (): Promise<void> => {
     logger.info('Exiting...');
     if (!settings.cleansExit && removal !== undefined) {
-      // Others keep what they have not made, also when the node behind it is gone.
+      // Another flanneld keeps routes that it did not create, even after the node behind them is gone.
       const what =
         'Routes to other nodes are left in place. Remove them before another flanneld takes over';
       logger.info(what, { command: removal });
@@ -113,7 +113,7 @@ async function main(): Promise<void> {
     }
     process.exit(0);
   };
-  // A second signal ends the process at once.
+  // The handlers run only once, so a second signal terminates the process immediately.
   for (const name of ['SIGTERM', 'SIGINT'] as const) {
     process.once(name, () => void stop().catch(fail));
   }

@@ -1,10 +1,10 @@
-// The command of the user for a subnet.env that says something else than before: Docker and other programs have to
-// start again then.
+// Runs the user's --on-change command when subnet.env changes, because Docker and other programs
+// must then be restarted.
 import { spawn } from 'node:child_process';
 import { errorMessage, exitCodeOf } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 
-/** The values of the file are in its environment. Its output goes where the log goes. */
+/** The command gets the file's variables in its environment, and its output goes to the log stream. */
 export function runOnChange(command: string, subnetFileText: string, logger: Logger): void {
   const values = subnetFileText.split('\n').filter((line) => line !== '');
   const child = spawn('env', [...values, 'sh', '-c', command], { stdio: ['ignore', 2, 2] });

@@ -1,11 +1,11 @@
-// The settings of flanneld, from its command line and the environment. (flannel 0.6 and 0.28, main.go)
+// Reads flanneld's settings from the command line and the environment (flannel 0.6 and 0.28, main.go).
 import { goFlagsMessage, parseGoBoolean, parseGoFlags } from '@corral/kit';
 import { FlannelError } from '../errors.js';
 import { defaultPrefix } from '../lease-registry.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The version whose flags these are. */
+/** The flannel version whose flags are implemented here. */
 const flannelVersion = '0.6.2';
 
 const flags = {
@@ -52,7 +52,7 @@ const flags = {
 type Name = keyof typeof flags;
 type Switch = { [Each in Name]: (typeof flags)[Each][0] extends boolean ? Each : never }[Name];
 
-/** Flags of flannel that this one does not have, by the reason. */
+/** The flannel flags that this flanneld does not support, grouped by reason. */
 const refusals = {
   'a node can be in only one network': ['networks', 'subnet-dir', 'watch-networks'],
   'each flanneld connects to etcd directly': [
@@ -92,11 +92,11 @@ export type FlanneldSettings = Readonly<
   readonly ipMasq: boolean;
   readonly forwardRules: boolean;
   readonly filterPeriodMs: number;
-  /** Undefined: for ever. */
+  /** Undefined means wait forever. */
   readonly patienceSeconds: number | undefined;
   readonly cleansExit: boolean;
   readonly isVerbose: boolean;
-  /** Variables that have no effect, each with the reason. */
+  /** A warning for each environment variable that has no effect. */
   readonly unheeded: readonly string[];
 };
 
@@ -104,7 +104,10 @@ export type Reading =
   | { readonly kind: 'run'; readonly settings: FlanneldSettings }
   | { readonly kind: 'exit'; readonly code: number; readonly stderr: string };
 
-/** The command line wins over FLANNELD_*. Throws FlannelError E_FLANNELD_CONFIG. */
+/**
+ * Flags take precedence over FLANNELD_* variables. Throws `FlannelError` E_FLANNELD_CONFIG for
+ * invalid settings.
+ */
 export function readSettings(words: readonly string[], environment: Environment): Reading {
   const known = Object.entries(flags).map(([name, [fallback]]) => [name, fallback] as const);
   const parsed = parseGoFlags(
@@ -176,7 +179,7 @@ export function readSettings(words: readonly string[], environment: Environment)
   };
 }
 
-/** CoreOS's unit ran an image of flanneld, which these were for. */
+/** Variables for the flanneld container image that CoreOS's unit used to run. */
 const ofImage = /^(FLANNEL_(VER|IMG|IMAGE\w*)|RKT_RUN_ARGS|ETCD_SSL_DIR)$/;
 
 function unheededIn(

@@ -1,5 +1,5 @@
-// The configuration of the network and its backend, as soon as there are some that this node can use. Until then
-// the log tells what is wrong with them, once for each state.
+// Waits until etcd has a network configuration whose backend this node can use. Meanwhile, logs the
+// problem whenever it changes.
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { Backend } from '../backend/backend.js';
@@ -10,16 +10,16 @@ import type { NetworkConfig } from '../network-config.js';
 
 const example = '{"Network":"10.1.0.0/16","Backend":{"Type":"vxlan"}}';
 
-/** Rejects only when `signal` aborts. */
+/** Rejects only if `signal` aborts. */
 export async function waitForConfig(options: {
   readonly registry: LeaseRegistry;
-  /** Throws FlannelError where this node cannot have the backend. */
+  /** Opens the backend. Throws `FlannelError` if this node cannot use it. */
   readonly open: (config: NetworkConfig) => Promise<Backend>;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Called with each reason to wait, once for each state. */
+  /** Called with the reason for waiting, whenever that changes. */
   readonly onWait?: ((reason: string) => void) | undefined;
-  /** Called once, when the store has had nothing to use for so many seconds. */
+  /** `call` runs once, after etcd has had no usable configuration for `afterSeconds`. */
   readonly onLate?: { readonly afterSeconds: number; readonly call: () => void } | undefined;
   readonly signal: AbortSignal;
 }): Promise<{ readonly config: NetworkConfig; readonly backend: Backend }> {
@@ -32,7 +32,7 @@ export async function waitForConfig(options: {
       const config = parse(await registry.readConfig());
       return { config, backend: await open(config) };
     } catch (error) {
-      // A store that fails may word that in many ways.
+      // Treat all etcd errors as one problem, because their messages vary.
       const state = error instanceof FlannelError ? error.message : 'etcd request failed';
       if (state !== told) {
         logger.warn('waiting for the network configuration', {
@@ -42,7 +42,7 @@ export async function waitForConfig(options: {
         onWait?.(`waiting for the network configuration: ${errorMessage(error)}`);
       }
       told = state;
-      // A store that fails may be on its way up.
+      // etcd errors do not count toward the timeout, because etcd may still be starting.
       if (error instanceof FlannelError) {
         if (seconds === onLate?.afterSeconds) onLate.call();
         seconds += 1;

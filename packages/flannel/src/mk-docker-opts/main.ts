@@ -1,4 +1,4 @@
-// The mk-docker-opts process.
+// The entry point of mk-docker-opts.
 import { runMkDockerOpts } from './run.js';
 
 process.exitCode = runMkDockerOpts(process.argv.slice(2), {

@@ -1,4 +1,4 @@
-// mk-docker-opts: the options of a Docker engine, from the file that flanneld writes.
+// The mk-docker-opts command, which generates Docker engine options from flanneld's subnet file.
 import { parseArgs } from 'node:util';
 import {
   TooLargeError,
@@ -24,7 +24,7 @@ OPTIONS:
 	-m	Do not output --ip-masq (useful for older Docker version)
 `;
 
-/** Gives the exit code. */
+/** Returns the exit code. */
 export function runMkDockerOpts(
   words: readonly string[],
   io: {

@@ -1,4 +1,4 @@
-// Containers of two nodes speak to each other, in a network of name spaces.
+// Tests traffic between the containers of two nodes, in a network of Linux namespaces.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,10 @@ const programs = join(import.meta.dirname, '../../../../node_modules/.bin');
 const patience = { timeout: 30_000, interval: 50 };
 const store = 'http://10.0.0.254:2379';
 
-/** Tells each client its address. A client whose time is over resets its connection, and must not end the server. */
+/**
+ * Replies to each client with the client's address. A client that times out resets its connection,
+ * which must not crash the server.
+ */
 const server = `require("net")
   .createServer((socket) => socket.on("error", () => {}).end(socket.remoteAddress))
   .listen(80, "0.0.0.0")`;
@@ -61,7 +64,7 @@ describe.runIf(hasNameSpaces('packets between the containers of two nodes'))('co
         'link add docker0 type bridge',
         'link set port master docker0 up',
       );
-      // As Docker does.
+      // Drop forwarded packets by default, as Docker does.
       await machine.run('iptables', '-P', 'FORWARD', 'DROP');
       container.start([process.execPath, '-e', server]);
       nodes.push({ machine, container, file: join(folder, `subnet-${number}`), log: '' });
@@ -77,14 +80,14 @@ describe.runIf(hasNameSpaces('packets between the containers of two nodes'))('co
     rmSync(folder, { recursive: true });
   });
 
-  /** Starts flanneld on both, and gives their containers addresses as Docker does. */
+  /** Starts flanneld on both nodes, and assigns addresses to their containers as Docker does. */
   async function begin(backend: object, ...words: readonly string[]): Promise<readonly string[]> {
     const config = JSON.stringify({ Network: '10.1.0.0/16', Backend: backend });
     await vi.waitFor(() => etcdctl('set', '/coreos.com/network/config', config), patience);
     return Promise.all(nodes.map((node) => startNode(node, words)));
   }
 
-  /** Gives the address of its container. */
+  /** Starts flanneld on the node and returns its container's address. */
   async function startNode(node: Node, more: readonly string[]): Promise<string> {
     const { machine, container, file } = node;
     rmSync(file, { force: true });
@@ -114,7 +117,7 @@ describe.runIf(hasNameSpaces('packets between the containers of two nodes'))('co
     for (const { daemon } of nodes) if (daemon !== undefined) await end(daemon, 'SIGTERM');
   }
 
-  /** The address by which the server there knows the container. */
+  /** Returns the container's source address as the server at `host` sees it. */
   const addressAt = (container: NameSpace, host: string): Promise<string> =>
     container.run('timeout', '1', 'bash', '-c', client, host);
 

@@ -29,7 +29,7 @@ const leaseOf = (name: string, value: string): readonly Lease[] => {
 
 const none: Present = { devices: [], entries: [] };
 
-/** The entries of a kernel that has done what the backend wants. */
+/** Returns the state of a kernel that already matches what the backend needs. */
 const presentWith = (backend: Backend, others: readonly Lease[]): Present => {
   const { device, entries } = backend.wiring(own, others);
   const flags = { isOwn: true, isUp: true, learns: false };

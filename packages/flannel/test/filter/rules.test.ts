@@ -11,7 +11,7 @@ const needs = {
   forwards: true,
 };
 
-/** The output of iptables-save 1.8, of both variants. */
+/** The output of iptables-save 1.8, which is the same for its legacy and nft variants. */
 const saved = `*filter
 :FORWARD DROP [0:0]
 :CORRAL-FLANNEL - [0:0]

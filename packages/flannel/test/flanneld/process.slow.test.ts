@@ -1,4 +1,4 @@
-// The built programs, against a store.
+// Tests the built flanneld and mk-docker-opts executables against a store.
 import { spawn } from 'node:child_process';
 import type { ChildProcessByStdio } from 'node:child_process';
 import { once } from 'node:events';

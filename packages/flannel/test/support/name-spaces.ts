@@ -1,5 +1,5 @@
-// A small network of machines: name spaces with interfaces of their own, which end with the test. Nothing here touches
-// the network of the machine itself.
+// Simulates a small network of machines with Linux namespaces that have their own interfaces and
+// end with the test. Nothing here touches the host's network.
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess, ChildProcessByStdio } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,7 +7,7 @@ import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { tellNotTested } from '@corral/kit/testing';
 
-/** Whether there can be one; if not, the reason is told. */
+/** Whether this machine allows network namespaces. If not, reports `feature` as untested, with the reason. */
 export function hasNameSpaces(what: string): boolean {
   const tried = spawnSync('unshare', [
     '-nm',
@@ -30,7 +30,7 @@ export class NameSpace implements AsyncDisposable {
   }
 
   static async create(): Promise<NameSpace> {
-    // It ends when the test does, since its input ends then.
+    // The holder process exits with the test process, because its standard input closes then.
     const script = 'mount -t sysfs none /sys && ip link set lo up && echo ready && exec cat';
     const holder = spawn('unshare', ['-nm', 'sh', '-c', script], {
       stdio: ['pipe', 'pipe', 'inherit'],
@@ -55,17 +55,17 @@ export class NameSpace implements AsyncDisposable {
     return child;
   }
 
-  /** Gives what it writes. */
+  /** Runs a command in the namespace and returns its output. */
   async run(...words: readonly string[]): Promise<string> {
     return (await promisify(execFile)('nsenter', this.#inside(words))).stdout;
   }
 
-  /** Several commands of `ip`. */
+  /** Runs several `ip` commands as a batch. */
   async ip(...lines: readonly string[]): Promise<void> {
     await this.run('sh', '-c', 'printf %s "$1" | ip -batch -', 'sh', lines.join('\n'));
   }
 
-  /** A cable to another one: `peerName` is its end there. */
+  /** Connects this namespace to `other` with a veth pair. `peerName` is the interface's name in `other`. */
   async connect(own: string, other: NameSpace, name: string): Promise<void> {
     await this.ip(`link add ${own} type veth peer name ${name} netns ${other.pid}`);
   }

@@ -1,4 +1,5 @@
-// Networks of their own in one real store, and nodes whose clock only tests move.
+// Test networks that each have their own prefix in one real store, and nodes that run on a manual
+// clock.
 import { seededPrng, silentLogger } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import type { EtcdClient } from '@corral/etcd-client';
@@ -12,7 +13,7 @@ import { LeaseRegistry } from '../../src/lease-registry.js';
 import { parseNetworkConfig } from '../../src/network-config.js';
 import { formatSubnet } from '../../src/subnet.js';
 
-/** One store for all tests of a file. */
+/** Starts one store for all tests of a file. */
 export function useStore(): () => EtcdClient {
   let store: TestStore;
   beforeAll(async () => {
@@ -24,7 +25,7 @@ export function useStore(): () => EtcdClient {
 
 type Around = (send: () => Promise<unknown>, method: string, key: string) => Promise<unknown>;
 
-/** A client whose requests for keys go through the test. */
+/** Returns a client whose key requests pass through `interceptor`. */
 export function intercepted(
   client: EtcdClient,
   around: Around,
@@ -40,7 +41,7 @@ export function intercepted(
   return { keys, watch: (key, options) => client.watch(key, options) };
 }
 
-/** Sends at most so many requests at a time, first come first served: none waits long for its answer. */
+/** Sends at most `max` requests at a time, in arrival order, so that no request waits long for its response. */
 export function atMost(max: number): Around {
   const waiting: (() => void)[] = [];
   let free = max;
@@ -62,9 +63,9 @@ let nodes = 0;
 
 export type TestNode = {
   readonly log: RecordingLog;
-  /** Each subnet that the node has had. */
+  /** Every subnet that the node has held. */
   readonly subnets: readonly string[];
-  /** Its news of others: `+10.1.2.0/24 10.0.0.2`. */
+  /** The changes that it saw in other nodes' leases, such as `+10.1.2.0/24 10.0.0.2`. */
   readonly news: readonly string[];
 };
 
@@ -82,7 +83,7 @@ export class TestNetwork {
     this.registry = new LeaseRegistry({ etcd, prefix: this.prefix });
   }
 
-  /** The options of a node's claim. */
+  /** Returns the claim options for a node. */
   node(publicIp: string, more: { nodeId?: string; config?: object } = {}): ClaimOptions {
     const { nodeId, config = { Network: '10.1.0.0/16' } } = more;
     return {
@@ -115,7 +116,7 @@ export class TestNetwork {
     return { log, subnets, news };
   }
 
-  /** A lease as an operator or another program writes it. */
+  /** Writes a lease directly, as an operator or another program would. */
   async write(name: string, value: string, ttl?: number): Promise<void> {
     await this.#etcd.keys.set(`${this.prefix}/subnets/${name}`, value, { ttl });
   }
@@ -124,7 +125,7 @@ export class TestNetwork {
     await this.#etcd.keys.delete(`${this.prefix}/subnets/${name}`);
   }
 
-  /** Values by the names of their keys. */
+  /** Returns the lease values by key name. */
   async values(): Promise<Readonly<Record<string, string | undefined>>> {
     const { node } = await this.#etcd.keys.get(`${this.prefix}/subnets`, { recursive: true });
     const values: Record<string, string | undefined> = {};
@@ -136,7 +137,7 @@ export class TestNetwork {
     return (await this.#etcd.keys.get(`${this.prefix}/subnets/${name}`)).node.ttl;
   }
 
-  /** Lets time go on until the assertion holds. */
+  /** Advances the clock until the assertion holds. */
   async until(assertion: () => void | Promise<void>): Promise<void> {
     await vi.waitFor(
       async () => {

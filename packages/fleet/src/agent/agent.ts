@@ -1,6 +1,6 @@
-// The agent of one machine: makes its units what the registry says. All units of a round are loaded before the
-// first is started, since they may need each other. A unit that takes long to stop holds up only those that
-// must not be with it.
+// The agent of one machine, which reconciles the machine's units with the registry. Each round
+// loads all units before starting any, because they may depend on each other. A unit that is slow
+// to stop delays only the units that conflict with it.
 import { Rounds, errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
@@ -18,7 +18,7 @@ import { Reports } from './reports.js';
 
 export type AgentOptions = {
   readonly machineId: string;
-  /** The machine as it is now. */
+  /** Returns the machine's current description. */
   readonly machine: () => Machine;
   readonly view: Pick<ClusterView, 'latest' | 'readAtMs' | 'onRead' | 'refresh'>;
   readonly registry: Pick<Registry, 'snapshot'>;
@@ -27,12 +27,12 @@ export type AgentOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ttlMs: number;
-  /** Decide whether units may go on without the store; undefined: they always do. */
+  /** Used to decide whether units may keep running while the store is unreachable. If undefined, they always do. */
   readonly storeMembers: FenceOptions['members'] | undefined;
   readonly fenceMemory: FenceMemory;
 };
 
-/** Without news: what could not be done is tried again. */
+/** The interval at which failed work is retried if nothing changes. */
 const periodMs = 5_000;
 
 export class Agent {
@@ -45,7 +45,7 @@ export class Agent {
   readonly #forgetView: () => void;
   #knows: 'nothing' | 'units' | 'all' = 'nothing';
 
-  /** Begins at once. */
+  /** Starts immediately. */
   constructor(options: AgentOptions) {
     this.#options = options;
     const { view, clock, logger, units, storeMembers: members, fenceMemory: memory } = options;
@@ -76,8 +76,8 @@ export class Agent {
   }
 
   /**
-   * Takes all units from the machine, and then the machine from the registry. Rejects when the store gives
-   * no answer; the units are stopped by then.
+   * Unloads all units, and then removes the machine from the registry. Rejects if the store does
+   * not respond, but the units are stopped by then.
    */
   async close(): Promise<void> {
     this.#forgetView();
@@ -92,7 +92,7 @@ export class Agent {
     }
   }
 
-  /** Leaves units and registry as they are. */
+  /** Stops the agent, leaving the units and the registry untouched. */
   async abandon(): Promise<void> {
     this.#forgetView();
     await Promise.all([
@@ -103,7 +103,7 @@ export class Agent {
     ]);
   }
 
-  /** As fleet names its parts. */
+  /** Dumps the agent's state under the component names that fleet uses. */
   describe(): Readonly<Record<string, unknown>> {
     const units = Object.fromEntries(
       [...this.#loaded.byName].map(([name, { job, ...known }]) => [
@@ -138,7 +138,10 @@ export class Agent {
     await this.#approach(cluster);
   }
 
-  /** Undefined while this machine may be lost to the others, whose units it would take. */
+  /**
+   * Returns undefined while other machines may consider this one lost, because it could then start
+   * units that have moved to them.
+   */
   #current(): Assignments | undefined {
     const { view, machineId } = this.#options;
     const { aliveSinceMs } = this.#heartbeats;
@@ -155,7 +158,7 @@ export class Agent {
     await Promise.all(unitsToLoad(wanted, byName).map((job) => loaded.load(job)));
     await loaded.reload();
     await Promise.all(unitsToStop(wanted, byName).map(({ name }) => loaded.stop(name)));
-    // The lease of the machine may have ended meanwhile.
+    // The machine's lease may have expired in the meantime.
     if (this.#heartbeats.aliveSinceMs === undefined) return;
     for (const start of unitsToStart(wanted, byName)) void loaded.start(start);
     for (const { name, run } of wanted.values()) {
@@ -164,7 +167,7 @@ export class Agent {
     }
   }
 
-  /** Units that are leaving are still there, and keep out those that must not be with them. */
+  /** Units that are being unloaded are still present, and block the units that conflict with them. */
   #wanted(cluster: Assignments): ReadonlyMap<string, Job> {
     const leaving = [...this.#loaded.byName.values()].flatMap(({ job, isLeaving }) =>
       isLeaving && job !== undefined ? [job] : [],

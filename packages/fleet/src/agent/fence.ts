@@ -1,14 +1,21 @@
-// Says when units have to stop because other machines may start them: shortly before the time to live of this
-// machine is over, counted from its last beat, or from the last proof that nobody has the store.
+// Decides when units must stop because other machines may start them. That is shortly before this
+// machine's TTL expires, counted from its last heartbeat, or from the last proof that the store is
+// unavailable to everyone.
 import { Rounds } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import { isLong, noteAnswers } from '../model/outage.js';
 import type { Outage } from '../model/outage.js';
 import type { StoreMembers } from './store-members.js';
 
-/** Outlives the daemon: units go on after its end, and the time to live of the machine, too. */
+/**
+ * Persists the fence's countdown across daemon restarts, because units keep running and the
+ * machine's TTL keeps elapsing without the daemon.
+ */
 export interface FenceMemory {
-  /** How long ago that was from which an earlier daemon counted; undefined if there was none. */
+  /**
+   * The time since an earlier daemon last reset the countdown, or undefined if there was none.
+   * `keep` records it.
+   */
   ageMs(): number | undefined;
   keep(ageMs: number): void;
 }
@@ -22,9 +29,12 @@ export type FenceOptions = {
   readonly onDue: () => void;
 };
 
-/** For each time to live: often enough to prove a long outage before the first beat that is missing counts. */
+/** Checks per TTL. This is frequent enough to prove a long outage before a missed heartbeat triggers the fence. */
 const checks = 24;
-/** Shares of the time to live: a beat that old has no successor, and this long units need to stop. */
+/**
+ * Fractions of the TTL. A heartbeat older than the first means that the next one is overdue. The
+ * second is the time that units need to stop.
+ */
 const [late, spare] = [1 / 5, 1 / 12];
 
 export class Fence {
@@ -36,7 +46,7 @@ export class Fence {
   #learnedMs = -Infinity;
   #outage: Outage | undefined;
 
-  /** Begins at once. */
+  /** Starts immediately. */
   constructor(options: FenceOptions) {
     this.#options = options;
     const { clock, ttlMs, logger, memory } = options;
@@ -51,12 +61,12 @@ export class Fence {
     });
   }
 
-  /** Whether units have to stay down. */
+  /** Whether units must stay stopped. */
   get isDue(): boolean {
     return this.#isDue;
   }
 
-  /** The registry has had a sign of life of this machine after that time. */
+  /** Records that the registry received a heartbeat from this machine at or after `atMs`. */
   beat(atMs: number): void {
     this.#beatMs = atMs;
     this.#postpone(atMs);
@@ -65,7 +75,7 @@ export class Fence {
   async close(): Promise<void> {
     this.#due.cancel();
     await this.#rounds.close();
-    // The last round may have set it again.
+    // The last check may have set the timer again.
     this.#due.cancel();
     this.#options.members.close();
   }
@@ -80,7 +90,7 @@ export class Fence {
       return;
     }
     const before = this.#outage;
-    // From before the questions: the store can be back after any answer.
+    // Take the time before probing, because the store may recover right after any response.
     const askedMs = clock.now();
     this.#outage = noteAnswers(before, await members.ask(), askedMs);
     if (this.#outage === undefined) return;

@@ -1,5 +1,5 @@
-// The sign of life of a machine: a key that expires. While it is there, engines leave the machine its units;
-// so it is known here at any time whether they can be on another machine as well.
+// A machine's heartbeat, which is a key with a TTL. Engines leave the machine's units in place
+// while the key exists, so this class knows at any time whether the units might also run elsewhere.
 import { Rounds } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { Presence } from '../registry/presence.js';
@@ -7,20 +7,20 @@ import type { Machine } from '../model/snapshot.js';
 
 export type HeartbeatsOptions = {
   readonly presence: Pick<Presence, 'announce' | 'renew' | 'leave'>;
-  /** The machine as it is now; its address may change. */
+  /** Returns the machine's current description. Its address may change. */
   readonly machine: () => Machine;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ttlMs: number;
-  /** The machine is there, for the first time or again. */
+  /** Called when the machine is registered, for the first time or again. */
   readonly onAlive: () => void;
-  /** The store has the key, and counts its time to live from this time or later. */
+  /** Called after each heartbeat. The store counts the key's TTL from `atMs` or later. */
   readonly onBeat: (atMs: number) => void;
 };
 
 /**
- * Beats and checks for each time to live. fleet beats twice; then a store that is away for half of it can cost
- * a machine its units.
+ * Heartbeats and checks per TTL. fleet sends only two heartbeats, so a store outage of half a TTL
+ * can cost a machine its units.
  */
 const [beats, checks] = [6, 12];
 
@@ -30,7 +30,7 @@ export class Heartbeats {
   #lastBeatMs = -Infinity;
   #aliveSinceMs: number | undefined;
 
-  /** Begins at once. */
+  /** Starts immediately. */
   constructor(options: HeartbeatsOptions) {
     this.#options = options;
     const { clock, ttlMs, logger } = options;
@@ -44,21 +44,21 @@ export class Heartbeats {
     });
   }
 
-  /** Since when the key has been there without a break; undefined while it may be gone. */
+  /** The time since which the key has existed without interruption. Undefined while it may have expired. */
   get aliveSinceMs(): number | undefined {
     const { clock, ttlMs } = this.#options;
-    // A little earlier than the store, since what follows takes time.
+    // Assume expiry slightly earlier than the store does, because acting on the result takes time.
     const isAlive = clock.now() - this.#lastBeatMs < ttlMs - ttlMs / checks;
     return isAlive ? this.#aliveSinceMs : undefined;
   }
 
-  /** Says that the machine is leaving. Rejects when the store gives no answer. */
+  /** Removes the machine from the registry. Rejects if the store does not respond. */
   async close(): Promise<void> {
     await this.abandon();
     await this.#options.presence.leave();
   }
 
-  /** The key stays until it expires. */
+  /** Stops the heartbeats, and leaves the key to expire. */
   abandon(): Promise<void> {
     return this.#rounds.close();
   }

@@ -1,23 +1,23 @@
-// What an agent knows of the units on its machine, and what has to be done with them: functions of what is
-// there and what should be.
+// An agent's record of the units on its machine, and pure functions that compare it with the
+// desired units to decide what to do.
 import type { Job, StartRequest } from '../model/snapshot.js';
 
 export type KnownUnit = {
-  /** As it was loaded; undefined for a unit that an earlier agent has left. */
+  /** The job as it was loaded. Undefined for a unit left behind by an earlier agent. */
   readonly job: Job | undefined;
-  /** Of the text that is loaded; empty while that is not known, or none could be loaded. */
+  /** The hash of the loaded text. Empty if that is unknown or loading failed. */
   readonly hash: string;
-  /** A start was asked for. Whether it runs is for its manager to say. */
+  /** Whether a start was requested. Only the unit manager knows whether the unit is running. */
   readonly isStarted: boolean;
-  /** Of the last start request that was passed on to the manager. */
+  /** The generation of the last start request that was passed to the unit manager. */
   readonly asked: number;
-  /** Of the last start request that the manager has carried out, well or badly. */
+  /** The generation of the last start request that the unit manager finished, successfully or not. */
   readonly fulfilled: number;
-  /** It is being stopped and taken away. */
+  /** Whether the unit is being stopped and unloaded. */
   readonly isLeaving: boolean;
-  /** Why it cannot be loaded or started. */
+  /** The reason why the unit cannot be loaded or started. */
   readonly problem: string | undefined;
-  /** Id of the run that it has completed here. */
+  /** The ID of the run that the unit has completed on this machine. */
   readonly completed: string | undefined;
 };
 
@@ -35,7 +35,7 @@ export const newKnownUnit: KnownUnit = {
   completed: undefined,
 };
 
-/** A unit with another text leaves, and comes again. */
+/** A unit whose text has changed is unloaded, and later loaded again. */
 export function unitsToUnload(wanted: Wanted, byName: KnownUnits): readonly string[] {
   return [...byName].flatMap(([name, { hash, isLeaving }]) => {
     const job = wanted.get(name);
@@ -44,7 +44,7 @@ export function unitsToUnload(wanted: Wanted, byName: KnownUnits): readonly stri
   });
 }
 
-/** New units, and those whose loading failed. */
+/** Returns the new units, and those that failed to load. */
 export function unitsToLoad(wanted: Wanted, byName: KnownUnits): readonly Job[] {
   return [...wanted.values()].filter(({ name }) => (byName.get(name)?.hash ?? '') === '');
 }
@@ -69,8 +69,9 @@ export function unitsToStart(wanted: Wanted, byName: KnownUnits): readonly Start
 }
 
 /**
- * Whether a unit does a piece of work and ends. One that stays active afterwards has prepared its machine for
- * others, and has to do so on each. (systemd.service(5), RemainAfterExit=)
+ * Whether the unit does a piece of work and exits. A oneshot that remains active afterward is not a
+ * batch job, because it prepares its machine for other units and must run on each one.
+ * (systemd.service(5), RemainAfterExit=)
  */
 export function isBatch({ file }: Job): boolean {
   const last = (wanted: string): string =>

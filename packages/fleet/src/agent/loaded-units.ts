@@ -1,5 +1,5 @@
-// The units on a machine, with what their agent knows of each, and the ways in which they change. A problem
-// with one unit is told and kept with it, and holds up no other.
+// Loads, starts, stops and unloads the units on a machine, and keeps the agent's record of each. A
+// problem with one unit is logged and recorded with that unit, and does not block the others.
 import { errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
@@ -10,13 +10,13 @@ import type { KnownUnit, Start } from './known-units.js';
 export type LoadedUnitsOptions = {
   readonly units: UnitManager;
   readonly logger: Logger;
-  /** Something about a unit is different. */
+  /** Called when a unit's record changes. */
   readonly onChange: (unit: string) => void;
-  /** Another round has something to do. */
+  /** Called when there is work for another reconciliation round. */
   readonly onWork: () => void;
 };
 
-/** Where every manager keeps the units that agents load. */
+/** The directory in which every unit manager stores the units that agents load. */
 const folder = '/run/fleet/units/';
 const lacksUnit = 'a required unit is not on this machine, or did not start';
 
@@ -33,7 +33,7 @@ export class LoadedUnits {
     return this.#byName;
   }
 
-  /** Takes over the units that an earlier agent has left. Running ones go on. */
+  /** Adopts the units left behind by an earlier agent. Running units keep running. */
   async adopt(): Promise<void> {
     for (const { name, fragmentPath, activeState } of await this.#options.units.states()) {
       if (fragmentPath?.startsWith(folder) !== true || this.#byName.has(name)) continue;
@@ -41,12 +41,12 @@ export class LoadedUnits {
     }
   }
 
-  /** Learns what the earlier agent knew, as far as the registry has kept it. */
+  /** Restores the earlier agent's records, as far as the registry has preserved them. */
   recall({ jobs, states }: Pick<Snapshot, 'jobs' | 'states'>, machineId: string): void {
     for (const [name, { isStarted }] of this.#byName) {
       const job = jobs.get(name);
       const state = states.get(name)?.get(machineId);
-      // Nobody knows whether an old request was fulfilled, and the unit may do well.
+      // Treat an old request as fulfilled, because its outcome is unknown and the unit may be healthy.
       const asked = state?.generation ?? job?.startRequest?.generation ?? 0;
       const more = { asked, fulfilled: asked, isStarted: isStarted || hasRun(job) };
       this.#set(name, { job, hash: state?.hash ?? '', ...more });
@@ -66,14 +66,17 @@ export class LoadedUnits {
     }
   }
 
-  /** Once after all loads, and before any start. */
+  /** Call this once after all loads and before any start. */
   async reload(): Promise<void> {
     if (!this.#needsReload) return;
     this.#needsReload = false;
     await this.#options.units.daemonReload();
   }
 
-  /** Resolves when the unit has stopped and is gone, which may take long, or could not be taken away. */
+  /**
+   * Resolves when the unit has stopped and been removed, which may take a long time, or when
+   * removing it has failed.
+   */
   async unload(name: string): Promise<void> {
     this.#set(name, { isLeaving: true });
     try {
@@ -81,7 +84,7 @@ export class LoadedUnits {
       this.#needsReload = true;
       this.#byName.delete(name);
       this.#options.onChange(name);
-      // Others may need its place.
+      // Conflicting units may be waiting for this one to leave.
       this.#options.onWork();
     } catch (error) {
       this.#fail(name, { isLeaving: false }, error);
@@ -93,13 +96,16 @@ export class LoadedUnits {
     await this.#options.units.stop(name).catch((error: unknown) => this.#fail(name, {}, error));
   }
 
-  /** Stops what runs here and may be started elsewhere. Global units run everywhere. */
+  /**
+   * Stops the running units that other machines may start. Global units keep running, since they
+   * run everywhere.
+   */
   async pause(): Promise<void> {
     const { units, logger } = this.#options;
     const movable = [...this.#byName].flatMap(([name, { job, isStarted }]) =>
       isStarted && job?.requirements.isGlobal !== true ? [name] : [],
     );
-    // Those that have failed or done their work stay as they are, and are not started again.
+    // Skip units that have failed or finished, so that they are not started again later.
     const active = (await units.states(movable)).filter(
       ({ activeState }) => activeState !== 'inactive' && activeState !== 'failed',
     );
@@ -111,7 +117,7 @@ export class LoadedUnits {
     await Promise.all(names.map((name) => this.stop(name)));
   }
 
-  /** Resolves when the manager has done it, which takes as long as the unit needs. */
+  /** Resolves when the unit manager has finished the job, however long the unit takes. */
   async start({ job, command }: Start): Promise<void> {
     const { name, startRequest, run } = job;
     const asked = startRequest?.generation ?? 0;
@@ -119,7 +125,7 @@ export class LoadedUnits {
     try {
       const result = await this.#options.units.command(command, name);
       if (result === 'dependency') {
-        // The other unit may come to this machine a moment later.
+        // Retry later, because the required unit may arrive on this machine shortly.
         if (this.#byName.has(name)) this.#fail(name, { isStarted: false }, new Error(lacksUnit));
         return;
       }
@@ -131,14 +137,15 @@ export class LoadedUnits {
       this.#set(name, { fulfilled: asked, problem: undefined, completed });
       if (completed !== undefined) this.#options.onWork();
     } catch (error) {
-      // Another try would end in the same way until the unit has another text.
+      // An unloadable unit is not retried, because it would fail in the same way until its text
+      // changes.
       const isRefused = await this.#isUnloadable(name);
       if (!this.#byName.has(name)) return;
       this.#fail(name, isRefused ? { fulfilled: asked } : { isStarted: false }, error);
     }
   }
 
-  /** Whether the manager has read the unit, and cannot run it as it is. */
+  /** Whether the unit manager has read the unit and cannot run it as written. */
   async #isUnloadable(name: string): Promise<boolean> {
     const [status] = await this.#options.units.states([name]).catch(() => []);
     return status !== undefined && status.loadState !== 'loaded';
@@ -149,7 +156,7 @@ export class LoadedUnits {
     this.#options.onChange(name);
   }
 
-  /** Told once: the same is tried again and again. */
+  /** Logs each problem only once, because the same operation is retried repeatedly. */
   #fail(name: string, change: Partial<KnownUnit>, error: unknown): void {
     const problem = errorMessage(error);
     if (this.#byName.get(name)?.problem !== problem) {

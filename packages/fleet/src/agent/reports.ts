@@ -1,5 +1,5 @@
-// What the machine's units do, told to the registry: what has changed at once, and all of it again before it
-// expires.
+// Publishes the states of the machine's units to the registry. Changes are published immediately,
+// and all states are refreshed before they expire.
 import { Rounds } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import type { UnitManager, UnitStatus } from '@corral/units';
@@ -17,11 +17,11 @@ export type ReportsOptions = {
 };
 
 const parallelReports = 8;
-/** States that follow each other within this time are told as one. */
+/** State changes within this time are published together. */
 const gatherMs = 50;
 /**
- * How long a unit still counts as launched after its stop. fleetctl 1.0 restarts a unit by a stop, and then waits
- * until it finds it launched. It looks every 250 ms.
+ * How long a unit still counts as launched after it is stopped. fleetctl 1.0 restarts a unit by
+ * stopping it, and then polls every 250 ms until it sees the unit launched.
  */
 const launchedMs = 500;
 
@@ -29,15 +29,15 @@ export class Reports {
   readonly #options: ReportsOptions;
   readonly #rounds: Rounds;
   readonly #stopListening: () => void;
-  /** Units of which the registry may have an old report. */
+  /** The units whose state in the registry may be outdated. */
   readonly #changed = new Set<string>();
-  /** The last report of each unit in the registry. */
+  /** The last state published for each unit. */
   readonly #told = new Map<string, { readonly text: string; readonly isLaunched: boolean }>();
-  /** Units that were stopped a moment ago, and when they count as loaded. */
+  /** Recently stopped units, with the time from which they count as loaded. */
   readonly #stopped = new Map<string, { readonly untilMs: number; readonly timer: Timer }>();
   #toldAllMs = -Infinity;
 
-  /** Begins at once. */
+  /** Starts immediately. */
   constructor(options: ReportsOptions) {
     this.#options = options;
     const { clock, ttlMs, units, loaded, logger } = options;
@@ -54,19 +54,19 @@ export class Reports {
     });
   }
 
-  /** The unit came, left, or does something else than before. */
+  /** Call this when a unit is added, is removed or changes state. */
   changed(unit: string): void {
     this.#changed.add(unit);
     this.#rounds.wake();
   }
 
-  /** Tells what is left to tell. Rejects when the store gives no answer. */
+  /** Publishes the remaining changes. Rejects if the store does not respond. */
   async close(): Promise<void> {
     await this.abandon();
     await this.#tell();
   }
 
-  /** What the registry has stays until it expires. */
+  /** Stops publishing, and leaves the states in the registry to expire. */
   async abandon(): Promise<void> {
     this.#stopListening();
     for (const { timer } of this.#stopped.values()) timer.cancel();
@@ -119,12 +119,13 @@ export class Reports {
     const known = loaded.byName.get(name);
     if (known === undefined || status === undefined) {
       this.#told.delete(name);
-      // Also of an earlier agent.
+      // Delete unconditionally, because an earlier agent may have published the unit.
       await Promise.all([presence.forget(name), presence.clearLaunched(name)]);
       return;
     }
     const { job, hash, isStarted, fulfilled, problem } = known;
-    // Nobody reads it of global units, which would overwrite each other's.
+    // Global units get no launched marker. Nothing reads it, and their machines would overwrite
+    // each other's.
     const isMovable = job?.requirements.isGlobal === false;
     const isLaunched = isMovable && this.#countsAsLaunched(name, isStarted);
     const state = {
@@ -138,7 +139,7 @@ export class Reports {
     };
     const text = JSON.stringify([state, isLaunched]);
     const before = this.#told.get(name);
-    // A state without the hash of its text means nothing to fleet.
+    // fleet ignores a state that lacks the hash of the unit's text.
     if (state.hash === '' || (!isDue && before?.text === text)) return;
     if (isLaunched) await presence.setLaunched(name);
     else if (before?.isLaunched === true) await presence.clearLaunched(name);

@@ -1,11 +1,11 @@
-// The members of the store, each asked by itself. The endpoints of a machine are often one member or a proxy
-// only, which say nothing of the others.
+// Probes each member of the store directly. A machine's endpoints are often just one member or a
+// proxy, which reveal nothing about the other members.
 import { Connections } from '@corral/etcd-client';
 import type { EtcdClient, EtcdClientOptions, Exchange, MemberInfo } from '@corral/etcd-client';
 import { systemErrorCode } from '@corral/kit';
 import type { MemberAnswer } from '../model/outage.js';
 
-/** A member, and the URL that leads to it from here, once it has answered there. */
+/** A member and, once it has responded there, the URL at which this machine can reach it. */
 type Known = { readonly id: string; readonly url: string | undefined };
 
 export class StoreMembers {
@@ -17,7 +17,7 @@ export class StoreMembers {
   constructor(options: {
     readonly etcd: Pick<EtcdClient, 'members'>;
     readonly connect: Omit<EtcdClientOptions, 'endpoints'>;
-    /** For each answer. */
+    /** The timeout for each request. */
     readonly timeoutMs: number;
   }) {
     this.#etcd = options.etcd;
@@ -25,7 +25,7 @@ export class StoreMembers {
     this.#timeoutMs = options.timeoutMs;
   }
 
-  /** Finds out who they are. Rejects when the store gives no answer; then the members stay known. */
+  /** Refreshes the member list. Rejects and keeps the old list if the store does not respond. */
   async learn(): Promise<void> {
     const members = await this.#etcd.members.list({ timeoutMs: this.#timeoutMs });
     this.#known = await Promise.all(members.map((member) => this.#find(member)));
@@ -39,7 +39,10 @@ export class StoreMembers {
     this.#connections.close();
   }
 
-  /** Many members advertise localhost, where another one or none is: its refusal would prove nothing. */
+  /**
+   * Verifies the member's ID at each URL. Many members advertise localhost, which may be another
+   * member or none at all, so a refused connection there would prove nothing.
+   */
   async #find({ id, clientUrls }: MemberInfo): Promise<Known> {
     const before = this.#known.find((known) => known.id === id)?.url;
     if (before !== undefined && clientUrls.includes(before)) return { id, url: before };
@@ -64,7 +67,7 @@ export class StoreMembers {
   }
 }
 
-/** The host answers, and no program listens. All addresses have to say so. */
+/** Whether the host is reachable but nothing is listening. This must be true for all of its addresses. */
 function isRefusal(error: unknown): boolean {
   if (error instanceof AggregateError) return error.errors.every(isRefusal);
   return systemErrorCode(error) === 'ECONNREFUSED';

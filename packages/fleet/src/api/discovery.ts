@@ -1,4 +1,4 @@
-// The description of the API that Google's tools make client libraries from.
+// The API's discovery document, from which Google's tools generate client libraries.
 import { targetStates } from '../model/snapshot.js';
 import type { Json } from './forms.js';
 import { refusal } from './resource.js';
@@ -72,7 +72,7 @@ const document: Json = {
   protocol: 'rest',
   icons: { x16: '', x32: '' },
   labels: [],
-  // Literally: whoever makes a library puts the address in.
+  // A literal placeholder, which the library's author replaces with the address.
   baseUrl: '$ENDPOINT/fleet/v1/',
   basePath: '/fleet/v1/',
   rootUrl: '$ENDPOINT/',

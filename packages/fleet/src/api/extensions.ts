@@ -1,4 +1,4 @@
-// What fleet's API cannot do: below /ext/v1, so that it never meets a path of fleet's.
+// Extensions to fleet's API. They are served under /ext/v1, so they cannot collide with fleet's paths.
 import { Readable } from 'node:stream';
 import { explainUnit } from '../engine/explain.js';
 import { FleetError } from '../model/errors.js';
@@ -10,11 +10,14 @@ import type { Answer, ApiRequest, Resource } from './resource.js';
 import type { Snapshots } from './snapshots.js';
 import { unitMissing } from './units.js';
 
-/** Machines tell of their units in words; undefined where the machine gives no reports. */
+/**
+ * Fetches textual reports about a unit from its machine. The methods resolve with undefined if that
+ * machine serves no reports.
+ */
 export interface UnitReports {
-  /** As `systemctl status` prints it. */
+  /** The output of `systemctl status`. */
   status(at: UnitPlace, signal: AbortSignal): Promise<string | undefined>;
-  /** The last lines, each with its end; with `follow` also new ones, until `signal` aborts. */
+  /** Yields the last lines, each with its newline. With `follow`, also yields new lines until `signal` aborts. */
   log(at: UnitPlace, options: LogOptions): Promise<AsyncIterable<string> | undefined>;
 }
 
@@ -28,7 +31,7 @@ export type UnitPlace = { readonly unit: string; readonly machineId: string };
 
 const otherwise = refusal(405, 'only GET supported against this resource');
 
-/** Starts units again that are launched already, global ones too. */
+/** Starts or restarts units that are already launched, including global ones. */
 export function startResources(registry: Pick<Registry, 'startUnit'>): readonly Resource[] {
   const start =
     (command: StartRequest['command']) =>
@@ -48,7 +51,7 @@ export function startResources(registry: Pick<Registry, 'startUnit'>): readonly 
   }));
 }
 
-/** Why a unit is where it is, and not elsewhere. */
+/** Explains why a unit is placed where it is, and not elsewhere. */
 export function explainResource(snapshots: Snapshots): Resource {
   return {
     path: '/units/:unit/explain',
@@ -64,7 +67,7 @@ export function explainResource(snapshots: Snapshots): Resource {
 }
 
 export function reportResources(reports: UnitReports, snapshots: Snapshots): readonly Resource[] {
-  /** On the machine of the query, or the one that the unit is placed on. */
+  /** Uses the machine named in the query, or else the one on which the unit is placed. */
   const at = async (
     { unit, query }: ApiRequest,
     report: (place: UnitPlace) => Promise<string | AsyncIterable<string> | undefined>,
@@ -74,7 +77,8 @@ export function reportResources(reports: UnitReports, snapshots: Snapshots): rea
     const machineId = query.get('machineID') ?? job.target;
     if (machineId !== undefined) {
       const text = await report({ unit, machineId });
-      // As if the path were unknown: then clients ask the machine in another way.
+      // Respond as for an unknown path, so that clients fall back to another way of reaching the
+      // machine.
       if (text === undefined) return refusal(404);
       return { status: 200, text: typeof text === 'string' ? text : Readable.from(text) };
     }

@@ -1,5 +1,5 @@
-// The JSON of fleet's API v1, written and read. Keys are in alphabetical order, and what is empty is left
-// out. (fleet's documentation, "fleet API v1")
+// Encodes and decodes the JSON of fleet's API v1. Keys are in alphabetical order, and empty values
+// are omitted. (fleet's documentation, "fleet API v1")
 import type { Explanation } from '../engine/explain.js';
 import { targetStates } from '../model/snapshot.js';
 import type { TargetState, UnitState } from '../model/snapshot.js';
@@ -21,7 +21,7 @@ export function unitForm({ name, file, ...unit }: UnitView): Json {
   });
 }
 
-/** Undefined for what is no unit. */
+/** Returns undefined if `value` is not a valid unit. */
 export function readUnit(value: unknown): UnitView | undefined {
   const json = object(value);
   const options = readOptions(json?.['options']);
@@ -75,7 +75,7 @@ export function readMachine(value: unknown): MachineView | undefined {
   };
 }
 
-/** An empty reason stands for a machine where the unit can be. */
+/** An empty reason means that the unit can run on that machine. */
 export function explanationForm({ summary, machines }: Explanation): Json {
   const reasons = [...machines].map(([id, why]) => [id, why ?? ''] as const);
   return { machines: Object.fromEntries(reasons), summary };
@@ -89,12 +89,12 @@ export function readExplanation(value: unknown): Explanation | undefined {
   return { summary: text(json['summary']), machines: new Map(machines) };
 }
 
-/** Undefined for what is no state. */
+/** Returns undefined if `value` is not a valid target state. */
 export function readState(value: unknown): TargetState | undefined {
   return targetStates.find((state) => state === value);
 }
 
-/** Undefined when one of them is no option; none at all are fine. */
+/** Returns undefined if any option is invalid. A missing list counts as empty. */
 export function readOptions(value: unknown): readonly UnitOption[] | undefined {
   if (value === undefined || value === null) return [];
   if (!Array.isArray(value)) return undefined;

@@ -1,4 +1,4 @@
-// Machines as resources of the API: listed, and told other metadata.
+// The API's machine resources, which list machines and change their metadata.
 import type { Registry } from '../registry/registry.js';
 import { machineForm, object, withoutEmpty } from './forms.js';
 import { pageOf } from './pages.js';
@@ -42,7 +42,7 @@ type Change = {
   readonly value: string | undefined;
 };
 
-/** All of them, or what is wrong with the first bad one. */
+/** Returns all changes, or an error message for the first invalid one. */
 function readChanges(body: string): readonly Change[] | string {
   const read = readBody(body);
   if (typeof read === 'string') return `unable to decode body: ${read}`;
@@ -63,10 +63,10 @@ function readChange(operation: unknown): Change | string {
   }
   const parts = /^\/([^/]+)\/metadata\/([\w.-]+)$/.exec(typeof path === 'string' ? path : '');
   const [, machineId = '', key = ''] = parts ?? [];
-  // Dots alone would lead to other keys of the registry.
+  // Reject "." and "..", which would address other keys of the registry.
   if (/^\.{0,2}$/.test(machineId) || /^\.{0,2}$/.test(key)) return 'machine metadata path invalid';
   if (op === 'remove') return { machineId, key, value: undefined };
-  // fleet's documents show a string, and fleet itself takes an object with one.
+  // fleet's documentation shows a string, but fleet itself expects an object with a `value` string.
   const text = object(value)?.['value'] ?? value;
   if (typeof text !== 'string' || text === '') {
     return 'invalid value: add and replace require a value';

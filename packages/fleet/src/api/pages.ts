@@ -1,11 +1,9 @@
-// Lists of the API come in pages. A token names the next page and the size of pages, so that a daemon with
-// other pages refuses it: four bytes, both numbers with the low byte first.
+// Pagination of the API's lists. A token holds the page size and the next page number, as two
+// little-endian 16-bit integers, so a daemon with a different page size rejects it.
 
 export type Page<T> = { readonly items: readonly T[]; readonly next: string | undefined };
 
-/**
- * The page that the query asks for, or why there is none. The last page has no token.
- */
+/** Returns the page that the query requests, or an error message. The last page has no token. */
 export function pageOf<T>(
   all: readonly T[],
   query: URLSearchParams,

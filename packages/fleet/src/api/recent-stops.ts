@@ -1,23 +1,23 @@
-// Units that clients of the API have stopped a moment ago. fleetctl 1.0 restarts a unit by a stop, and then waits
-// until it finds the unit launched. If it comes too late for that, it waits forever, and the unit stays down. So
-// the first look finds each unit launched.
+// Tracks the units that API clients have just stopped. fleetctl 1.0 restarts a unit by stopping it,
+// and then waits until it sees the unit launched. If it polls too late, it waits forever and the
+// unit stays down. The first read after a stop therefore reports the unit as launched.
 import type { Clock } from '@corral/kit';
 import type { Job, TargetState } from '../model/snapshot.js';
 import type { UnitView } from '../model/views.js';
 
-/** fleetctl 1.0 looks after 250 ms. A busy machine needs longer. */
+/** fleetctl 1.0 polls after 250 ms, but takes longer on a busy machine. */
 const lookWithinMs = 5_000;
 
 export class RecentStops {
   readonly #clock: Clock;
-  /** Until when the first look counts, by unit. */
+  /** For each unit, the deadline for the first read. */
   readonly #untilMs = new Map<string, number>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** A client wants another state of the unit. */
+  /** Records that a client has requested a new target state for the unit. */
   note({ name, targetState }: Pick<Job, 'name' | 'targetState'>, wanted: TargetState): void {
     const nowMs = this.#clock.now();
     for (const [unit, untilMs] of this.#untilMs) {
@@ -27,7 +27,7 @@ export class RecentStops {
     if (isStop) this.#untilMs.set(name, nowMs + lookWithinMs);
   }
 
-  /** The unit as the client that looks at it is to see it. */
+  /** Returns the unit as the reading client should see it, and uses up the first read. */
   look(unit: UnitView): UnitView {
     const untilMs = this.#untilMs.get(unit.name) ?? -Infinity;
     this.#untilMs.delete(unit.name);

@@ -1,4 +1,4 @@
-// HTTP requests to fleetd, over a unix socket or TCP.
+// Sends HTTP requests to fleetd, over a Unix socket or TCP.
 import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage, RequestOptions } from 'node:http';
 import { Agent as TlsAgent, request as httpsRequest } from 'node:https';
@@ -17,7 +17,7 @@ export type ApiAddress =
 
 export type ApiAnswer = {
   readonly status: number;
-  /** Seconds since this was true; undefined when it is now. */
+  /** The Age header, which gives the age of stale data in seconds. Undefined if the data is current. */
   readonly age: string | undefined;
   readonly body: string;
 };
@@ -30,9 +30,9 @@ export class ApiRequests {
 
   constructor(options: {
     readonly address: ApiAddress;
-    /** Rather an old answer than none. */
+    /** Whether a stale response is better than none. */
     readonly takesStale: boolean;
-    /** Is told of every request. */
+    /** Receives a line for every request and response. */
     readonly trace: (text: string) => void;
   }) {
     this.#address = options.address;
@@ -42,15 +42,15 @@ export class ApiRequests {
     this.#agent = isSecure ? new TlsAgent({ keepAlive: true }) : new Agent({ keepAlive: true });
   }
 
-  /** What the address is called in messages. */
+  /** The address as it is shown in messages. */
   get name(): string {
     const address = this.#address;
     return 'url' in address ? address.url.href.replace(/\/$/, '') : `unix://${address.socketPath}`;
   }
 
   /**
-   * Rejects with FleetError E_FLEET_API when there is no answer. It is short, and no signal ends it: what
-   * was begun may have to be put right.
+   * Rejects with FleetError E_FLEET_API if there is no response. Takes no abort signal, because the
+   * request is short and may be needed to clean up an interrupted operation.
    */
   async exchange(method: string, path: string, body?: unknown): Promise<ApiAnswer> {
     const response = await this.open(method, path, { body });
@@ -58,7 +58,7 @@ export class ApiRequests {
     return { status, age: headers.age, body: await text(response) };
   }
 
-  /** The answer as it comes. */
+  /** Returns the response as a stream. */
   async open(
     method: string,
     path: string,

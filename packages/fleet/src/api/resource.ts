@@ -1,20 +1,20 @@
-// What a resource of the API is: a path with a handler for each method that it supports. Handlers give
-// answers and know nothing of the HTTP server.
+// An API resource is a path with a handler for each supported method. Handlers return responses,
+// and are independent of the HTTP server.
 import type { Readable } from 'node:stream';
 import type { Json } from './forms.js';
 
 export type Method = 'GET' | 'PUT' | 'DELETE' | 'PATCH' | 'POST';
 
 export type ApiRequest = {
-  /** Decoded; empty for a collection. */
+  /** The URL-decoded unit name. Empty for a collection. */
   readonly unit: string;
   readonly query: URLSearchParams;
   readonly body: string;
-  /** One for each line of the head. */
+  /** One entry per Content-Type header line. */
   readonly contentTypes: readonly string[];
-  /** The client also takes what was true some time ago, if nothing newer can be had. */
+  /** Whether the client accepts stale data if current data is unavailable. */
   readonly takesStale: boolean;
-  /** Aborts when the client is gone. */
+  /** Aborts when the client disconnects. */
   readonly signal: AbortSignal;
 };
 
@@ -28,16 +28,16 @@ export type Answer = {
 export type Resource = {
   readonly path: string;
   readonly methods: Readonly<Partial<Record<Method, (request: ApiRequest) => Promise<Answer>>>>;
-  /** For all other methods. */
+  /** The response to all other methods. */
   readonly otherwise: Answer;
 };
 
-/** An error as clients of Google's API libraries read it, which fleet's clients are. */
+/** An error in the format of Google's API libraries, which fleet's clients use. */
 export function refusal(status: number, message = ''): Answer {
   return { status, json: { error: { code: status, message } } };
 }
 
-/** The JSON of a body, or why it is none. */
+/** Returns the parsed JSON, or an error message. */
 export function readBody(text: string): { readonly value: unknown } | string {
   try {
     return { value: JSON.parse(text) as unknown };

@@ -1,5 +1,5 @@
-// fleet's HTTP API v1 over a registry, and our extensions beside it. Whoever has it listens where clients
-// look: on a unix socket, as a rule.
+// Serves fleet's HTTP API v1 and Corral's extensions on top of a registry. The caller makes it
+// listen where clients expect it, usually on a Unix socket.
 import type { ServerResponse } from 'node:http';
 import type { Clock, Logger } from '@corral/kit';
 import { describeLimit, errorMessage, schemaless } from '@corral/kit';
@@ -30,13 +30,13 @@ export type FleetApiOptions = {
   >;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Of fleet, as clients see it. */
+  /** The fleet version that clients see. */
   readonly version: string;
-  /** How many items a page has; default 100. */
+  /** The number of items per page. Defaults to 100. */
   readonly pageLimit?: number;
-  /** The text of /metrics; without it there is no such path. */
+  /** Renders /metrics. If omitted, that path does not exist. */
   readonly metrics?: () => string | Promise<string>;
-  /** Without them there is neither status nor log. */
+  /** If omitted, the status and log endpoints do not exist. */
   readonly reports?: UnitReports;
 };
 
@@ -66,7 +66,7 @@ export function createFleetApi(options: FleetApiOptions): FastifyInstance {
   return app;
 }
 
-/** Status and log of units alone, for the daemons of other machines. Nothing can be changed here. */
+/** A read-only API with only the units' status and log, for the daemons of other machines. */
 export function createReportsApi(
   options: Pick<FleetApiOptions, 'clock' | 'logger' | 'version'> & {
     readonly registry: Pick<Registry, 'snapshot'>;
@@ -90,7 +90,7 @@ function createApp({
     bodyLimit: bodyBytesMax,
     exposeHeadRoutes: false,
     forceCloseConnections: true,
-    // Names that are too long get the message for names.
+    // Let overlong names through, so that they get the error message for invalid names.
     routerOptions: { maxParamLength: 16_384 },
     frameworkErrors: (error, _request, reply) => void send(reply, refusal(400, error.message)),
   });
@@ -119,7 +119,7 @@ function serve(app: FastifyInstance, prefix: string, resources: readonly Resourc
   for (const { path, methods, otherwise } of resources) {
     app.all(`${prefix}${path}`, async (request, reply) => {
       const handler = methods[request.method as Method];
-      // A path that ends in a slash has a unit without a name.
+      // A trailing slash yields an empty unit name.
       if ((request.params as { unit?: string }).unit === '') return send(reply, refusal(404));
       return send(reply, handler === undefined ? otherwise : await handler(read(request, reply)));
     });
@@ -148,6 +148,6 @@ function send(reply: FastifyReply, { status, json, text, headers = {} }: Answer)
   reply.code(status).headers(headers);
   if (text !== undefined) return reply.type('text/plain; charset=utf-8').send(text);
   if (json === undefined) return reply.send();
-  // As bytes: to the type of a text, Fastify adds a character set, which fleet does not name.
+  // Send bytes. For a string, Fastify would add a charset to the content type, which fleet does not do.
   return reply.type('application/json').send(Buffer.from(JSON.stringify(json)));
 }

@@ -1,5 +1,5 @@
-// The snapshots that reads are answered from. Each is new; the last one is kept for clients that would
-// rather have an old one than none.
+// Provides the registry snapshots from which reads are served. Each read takes a new one. The last
+// one is kept for clients that prefer stale data to an error.
 import type { Clock } from '@corral/kit';
 import type { Registry } from '../registry/registry.js';
 import type { Snapshot } from '../model/snapshot.js';
@@ -16,14 +16,14 @@ export class Snapshots {
     this.#clock = options.clock;
   }
 
-  /** Rejects as the registry does. */
+  /** Takes a new snapshot. Rejects if the registry does. */
   async now(): Promise<Snapshot> {
     const snapshot = await this.#registry.snapshot();
     this.#last = { snapshot, at: this.#clock.now() };
     return snapshot;
   }
 
-  /** An answer made from an old snapshot has its age in seconds. (RFC 9111, 5.1) */
+  /** A response built from a stale snapshot has an Age header in seconds. (RFC 9111, 5.1) */
   async answer(
     request: ApiRequest,
     make: (snapshot: Snapshot) => Answer | Promise<Answer>,

@@ -1,4 +1,4 @@
-// States of units, in systemd's words, as resources of the API.
+// The API's resources for the systemd states of units.
 import type { Snapshot, UnitState } from '../model/snapshot.js';
 import { allStates } from '../model/views.js';
 import { stateForm, withoutEmpty } from './forms.js';
@@ -38,7 +38,7 @@ export function stateResources(snapshots: Snapshots, pageLimit: number): readonl
           snapshots.answer(request, (snapshot) => {
             const state = stateOf(snapshot, request.unit);
             if (state !== undefined) return { status: 200, json: stateForm(state) };
-            // fleetctl 1.0 asks while a unit starts, and crashes at a 404.
+            // fleetctl 1.0 polls this while a unit is starting, and crashes on a 404.
             return snapshot.jobs.has(request.unit) ? { status: 200, json: {} } : unitMissing;
           }),
       },
@@ -47,7 +47,7 @@ export function stateResources(snapshots: Snapshots, pageLimit: number): readonl
   ];
 }
 
-/** The state on its own machine rather than what is left on the one that it came from. */
+/** Prefers the state on the unit's target machine to a leftover state on its previous machine. */
 function stateOf({ jobs, states }: Snapshot, unit: string): UnitState | undefined {
   const byMachine = states.get(unit);
   const target = jobs.get(unit)?.target;

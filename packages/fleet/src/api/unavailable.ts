@@ -1,8 +1,8 @@
-// Whether an error of the registry says that etcd gives no answer now.
+// Recognizes the registry errors that mean that etcd is currently unavailable.
 import { ClientError, EtcdApiError } from '@corral/etcd-client';
 
 export function isUnavailable(error: unknown): boolean {
-  // From 300 on it is about the Raft group, which has no leader for example.
+  // The 300 range is for Raft errors, such as having no leader.
   if (error instanceof EtcdApiError) return error.errorCode >= 300 && error.errorCode < 400;
   const codes = ['E_NO_ENDPOINT', 'E_UNKNOWN_OUTCOME'];
   return error instanceof ClientError && codes.includes(error.code);

@@ -1,4 +1,4 @@
-// Units as resources of the API: listed, read, created, changed and destroyed.
+// The API's unit resources, which list, read, create, update and destroy units.
 import { FleetError } from '../model/errors.js';
 import type { Registry } from '../registry/registry.js';
 import { targetStates } from '../model/snapshot.js';
@@ -54,7 +54,7 @@ export function unitResources(
   ];
 }
 
-/** Creates a unit, gives it another text, or only another desired state. */
+/** Creates a unit, replaces its text, or only changes its desired state. */
 async function put(
   request: ApiRequest,
   registry: Pick<Registry, 'createUnit' | 'setTargetState'>,
@@ -92,7 +92,7 @@ type Wish = {
   readonly targetState: TargetState | undefined;
 };
 
-/** The body of a PUT, or why it is refused. */
+/** Returns the parsed body of a PUT, or an error response. */
 function readWish({ unit, body, contentTypes }: ApiRequest): Wish | Answer {
   const [contentType] = contentTypes;
   if (contentType === undefined || contentTypes.length > 1) {

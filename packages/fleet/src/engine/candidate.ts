@@ -1,4 +1,5 @@
-// A machine on which units may be placed: those that are there, and why another one cannot join them.
+// A machine on which units may be placed. Tracks the units that are on it, and explains why another
+// unit cannot join them.
 import type { Requirements } from '../model/requirements.js';
 import type { Job, Machine } from '../model/snapshot.js';
 import { Occupants } from './occupants.js';
@@ -6,9 +7,12 @@ import type { Relations } from './relations.js';
 
 export class Candidate {
   readonly machine: Machine;
-  /** Units that the engine has put here. */
+  /** The units that the engine has placed on this machine. */
   readonly placed: Occupants;
-  /** Global units that fit. They yield to units that were here first, and keep others away. */
+  /**
+   * The global units that fit. They yield to units that were here first, and block conflicting
+   * units that come later.
+   */
   globals: Occupants;
   readonly #relations: Relations;
 
@@ -23,18 +27,18 @@ export class Candidate {
     return this.placed.size + this.globals.size;
   }
 
-  /** Finds out anew which of these global units run here; the first by name has precedence. */
+  /** Recomputes which of these global units run here. In a conflict, the first by name wins. */
   admitGlobals(globals: readonly Job[]): void {
     this.globals = new Occupants(this.#relations);
     for (const job of globals) if (this.problem(job) === undefined) this.globals.add(job);
   }
 
-  /** Whether the unit runs here, so that others can be with it. */
+  /** Whether the unit runs here, so that it satisfies another unit's MachineOf=. */
   has(name: string): boolean {
     return this.placed.has(name) || this.globals.has(name);
   }
 
-  /** Why the unit cannot be here, whatever becomes of its peers. */
+  /** Returns the reason why the unit cannot run here, regardless of where its peers end up. */
   problem(job: Job): string | undefined {
     const unfit = misfit(job.requirements, this.machine);
     if (unfit !== undefined) return unfit;
@@ -42,13 +46,13 @@ export class Candidate {
     if (excluded !== undefined) return `it needs ${excluded}, but also conflicts with it`;
     const conflict = this.placed.conflict(job) ?? this.globals.conflict(job);
     if (conflict !== undefined) return `it conflicts with ${conflict}`;
-    // A global unit has no other machine to go to.
+    // Global units are never replaced, because they have no other machine to move to.
     const replacer = job.requirements.isGlobal ? undefined : this.placed.replacer(job);
     return replacer === undefined ? undefined : `${replacer} replaces it`;
   }
 }
 
-/** What the machine lacks; undefined when it is fit for the unit. */
+/** Describes the requirement that the machine does not meet, or returns undefined if it meets all. */
 function misfit({ machineId, metadata }: Requirements, machine: Machine): string | undefined {
   if (machineId !== undefined && ![machine.id, machine.id.slice(0, 8)].includes(machineId)) {
     return `MachineID= requires ${machineId}`;

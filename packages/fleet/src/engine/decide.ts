@@ -1,4 +1,5 @@
-// What the leading engine has to do: a function of the cluster, the time, and what the engine remembers.
+// Computes the leading engine's tasks, as a pure function of the cluster, the time and the engine's
+// memory.
 import type { Assignments } from '../model/snapshot.js';
 import { whyUnplaced } from './explain.js';
 import { whyInDoubt } from './memory.js';
@@ -15,16 +16,16 @@ export type Task =
   | { readonly kind: 'place'; readonly unit: string; readonly machineId: string };
 
 export type DecisionOptions = MemoryOptions & {
-  /** Units of lost machines move also while fewer than half of the machines are there. */
+  /** Whether to move the units of lost machines even while fewer than half of the machines are up. */
   readonly movesInMinority: boolean;
 };
 
 export type Decision = {
-  /** In the order in which to carry them out. */
+  /** In execution order. */
   readonly tasks: readonly Task[];
-  /** By unit that should run and fits nowhere: why. */
+  /** For each unit that should run but fits on no machine, the reason. */
   readonly unplaced: ReadonlyMap<string, string>;
-  /** Why units stay placed on machines that are gone; undefined when there are none. */
+  /** The reason why units stay placed on machines that are gone. Undefined if there are no such units. */
   readonly keeping: string | undefined;
 };
 

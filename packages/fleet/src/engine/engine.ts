@@ -1,5 +1,5 @@
-// The engine of one machine. One engine of the cluster leads and places units; the others wait for its lease
-// to end, and remember what they see, so that the next one can act at once.
+// The engine of one machine. One engine in the cluster is the leader and places units. The others
+// wait for its lease to expire, and track the cluster so that they can take over immediately.
 import { Rounds } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { ClusterView } from '../registry/cluster-view.js';
@@ -24,7 +24,7 @@ export type EngineOptions = {
   readonly movesInMinority: boolean;
 };
 
-/** Tasks that are under way at the same time. */
+/** The maximum number of concurrent tasks. */
 const parallelTasks = 16;
 
 export class Engine {
@@ -33,20 +33,23 @@ export class Engine {
   readonly #rounds: Rounds;
   readonly #forgetView: () => void;
   #memory: Memory = { storeSinceMs: 0, seenMs: new Map() };
-  /** When the store last answered, by both clocks: a machine that sleeps stops only one of them. */
+  /**
+   * When the store last responded, on both clocks, because only the monotonic one stops while the
+   * machine is suspended.
+   */
   #answered = { nowMs: -Infinity, wallMs: -Infinity };
-  /** A cluster that needs no decision any more. */
+  /** The last cluster state that needs no further decisions. */
   #settled: Assignments | undefined;
   #wasLeading = false;
   #keeping: string | undefined;
   #unplaced: ReadonlyMap<string, string> = new Map();
 
-  /** Begins at once. */
+  /** Starts immediately. */
   constructor(options: EngineOptions) {
     this.#options = options;
     const { clock, intervalMs, agentTtlMs, leadership, view, logger } = options;
     this.#rounds = new Rounds({
-      // Longer ones would look like an outage.
+      // A longer period would look like a store outage.
       clock,
       periodMs: Math.min(intervalMs, agentTtlMs / 4),
       gatherMs: 0,
@@ -59,13 +62,13 @@ export class Engine {
     });
   }
 
-  /** Lets another engine lead at once. Rejects when the store gives no answer. */
+  /** Resigns, so that another engine can lead immediately. Rejects if the store does not respond. */
   async close(): Promise<void> {
     await this.abandon();
     await this.#options.leadership.resign();
   }
 
-  /** The lease stays until it ends. */
+  /** Stops the engine, and leaves its lease to expire. */
   async abandon(): Promise<void> {
     this.#forgetView();
     await this.#rounds.close();
@@ -96,12 +99,12 @@ export class Engine {
     const decision = decide(cluster, options);
     this.#tell(decision);
     const isDone = await this.#carryOut(decision.tasks);
-    // Doubts end with time, and not with a change of the cluster.
+    // A hold expires with time, without any change to the cluster, so a held cluster is not settled.
     this.#settled = isDone && decision.keeping === undefined ? cluster : undefined;
   }
 
   async #carryOut(tasks: readonly Task[]): Promise<boolean> {
-    // Removals first: a unit has to leave its machine before it can get another one.
+    // Remove first, because a unit must leave its machine before it can be placed on another.
     for (const kind of ['remove', 'place'] as const) {
       const some = tasks.filter((task) => task.kind === kind);
       for (let at = 0; at < some.length; at += parallelTasks) {

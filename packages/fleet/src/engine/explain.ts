@@ -1,5 +1,5 @@
-// Why a unit is where it is, for people. It is worked out again from the same cluster by the engine's own
-// function, so that nothing about it has to be stored.
+// Explains a unit's placement to users. The explanation is recomputed from the cluster with the
+// engine's own placement function, so nothing has to be stored.
 import type { Job, Snapshot } from '../model/snapshot.js';
 import { isTemplate } from '../model/unit-name.js';
 import { placeUnits } from './placement.js';
@@ -7,13 +7,16 @@ import type { Cluster, Placement } from './placement.js';
 import type { Candidate } from './candidate.js';
 
 export type Explanation = {
-  /** One sentence about the unit as a whole. */
+  /** A one-sentence summary for the unit. */
   readonly summary: string;
-  /** By machine: why the unit cannot be there; undefined where it can. Empty for a unit that is not to run. */
+  /**
+   * For each machine, the reason why the unit cannot run there, or undefined if it can. Empty for a
+   * unit that is not supposed to run.
+   */
   readonly machines: ReadonlyMap<string, string | undefined>;
 };
 
-/** Undefined when there is no such unit. */
+/** Returns undefined if the unit does not exist. */
 export function explainUnit(
   snapshot: Pick<Snapshot, 'machines' | 'jobs' | 'lease'>,
   name: string,
@@ -32,7 +35,7 @@ export function explainUnit(
   return { summary: summaryOf(job, { snapshot, placement, machines }), machines };
 }
 
-/** Why no machine has a unit that should run, in one sentence. */
+/** Explains in one sentence why a unit that should run has no machine. */
 export function whyUnplaced(job: Job, cluster: Cluster, placement: Placement): string {
   const reasons = new Map<string, string[]>();
   for (const candidate of placement.candidates) {
@@ -83,7 +86,7 @@ function summaryOf(job: Job, { snapshot, placement, machines }: Found): string {
   return `it will be placed on ${shortId(next ?? '')}${engine}`;
 }
 
-/** Why the unit cannot be on this machine as things are; undefined when it can. */
+/** Returns the reason why the unit cannot currently run on this machine, or undefined if it can. */
 function obstacle(
   job: Job,
   candidate: Candidate,
@@ -107,7 +110,7 @@ function obstacle(
   return `MachineOf= requires ${peer}, which ${state}`;
 }
 
-/** As fleetctl shows it. */
+/** Abbreviates the ID as fleetctl does. */
 function shortId(machineId: string): string {
   return machineId.length > 8 ? `${machineId.slice(0, 8)}...` : machineId;
 }

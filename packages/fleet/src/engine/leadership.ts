@@ -1,9 +1,9 @@
-// Which engine acts. The lease in the registry says so; an engine of a newer version takes it from an older
-// one, and never the other way round.
+// Engine leader election, through a lease in the registry. An engine of a newer version takes the
+// lease from an older one, but never the other way around.
 import type { Clock } from '@corral/kit';
 import type { LeaseKeys } from '../registry/lease-keys.js';
 
-/** Of the rules by which engines decide. fleet 1.0 has 1. */
+/** The version of the engine's scheduling rules. fleet 1.0 uses 1. */
 const engineVersion = 1;
 
 export class Leadership {
@@ -11,9 +11,9 @@ export class Leadership {
   readonly #clock: Clock;
   readonly #machineId: string;
   readonly #ttlMs: number;
-  /** Index of the lease while it is ours. */
+  /** The lease's index while this engine holds it. */
   #held: number | undefined;
-  /** A lease that was taken from another engine binds it only when its own time is over. */
+  /** After taking the lease from another engine, wait until that engine's own lease would have expired. */
   #fromMs = 0;
   #untilMs = 0;
 
@@ -29,24 +29,24 @@ export class Leadership {
     this.#ttlMs = options.ttlMs;
   }
 
-  /** Whether this engine may act now. It can change between two requests. */
+  /** Whether this engine may act now. This can change between two requests. */
   get isLeading(): boolean {
     const now = this.#clock.now();
     return this.#held !== undefined && now >= this.#fromMs && now < this.#untilMs;
   }
 
-  /** Renews the lease, or takes it if it is free. Rejects when the store gives no answer. */
+  /** Renews the lease, or acquires it if it is free. Rejects if the store does not respond. */
   async claim(): Promise<void> {
     if (this.#held !== undefined && (await this.#take(this.#held))) return;
     const lease = await this.#keys.read();
-    // Ours after an answer that was lost, or of a daemon that ran here before.
+    // The lease may be ours already, after a lost response or from a previous daemon on this machine.
     const isOwn = lease?.machineId === this.#machineId;
     if (lease !== undefined && !isOwn && lease.version >= engineVersion) return;
     const isTaken = await this.#take(lease?.index);
     if (isTaken && lease !== undefined && !isOwn) this.#fromMs = this.#clock.now() + lease.ttlMs;
   }
 
-  /** Lets another engine lead at once. */
+  /** Releases the lease, so that another engine can lead immediately. */
   async resign(): Promise<void> {
     const held = this.#held;
     this.#held = undefined;
@@ -54,7 +54,7 @@ export class Leadership {
   }
 
   async #take(before: number | undefined): Promise<boolean> {
-    // From before the request: the store may count the time from any moment after it.
+    // Take the time before the request, because the store may start the TTL at any moment after that.
     const untilMs = this.#clock.now() + this.#ttlMs;
     const isNewest = (await this.#keys.agreeOnVersion(engineVersion)) <= engineVersion;
     const lease = { machineId: this.#machineId, version: engineVersion, ttlMs: this.#ttlMs };

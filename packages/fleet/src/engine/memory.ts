@@ -1,22 +1,22 @@
-// What an engine remembers of the cluster, so that it does not take living machines for lost ones: after an
-// outage of the store their keys have expired, and half a cluster rarely dies at once.
+// The engine's memory of the cluster, which keeps it from mistaking live machines for lost ones.
+// Their keys expire during a store outage, and half of a cluster rarely fails at once.
 import type { Assignments } from '../model/snapshot.js';
 
 export type Memory = {
-  /** Since when the store has answered without a break. */
+  /** The time since which the store has responded without interruption. */
   readonly storeSinceMs: number;
-  /** When each machine was last there. */
+  /** When each machine was last seen. */
   readonly seenMs: ReadonlyMap<string, number>;
 };
 
 export type MemoryOptions = {
   readonly nowMs: number;
   readonly memory: Memory;
-  /** A machine without a sign of life for this time is gone. */
+  /** A machine without a heartbeat for this long is considered gone. */
   readonly agentTtlMs: number;
 };
 
-/** Also knows machines that it has never seen, but that have units. */
+/** Also records machines that have never been seen but have units placed on them. */
 export function remember({ machines, jobs }: Assignments, options: MemoryOptions): Memory {
   const { nowMs, memory, agentTtlMs } = options;
   const seenMs = new Map(memory.seenMs);
@@ -25,12 +25,13 @@ export function remember({ machines, jobs }: Assignments, options: MemoryOptions
   }
   for (const id of machines.keys()) seenMs.set(id, nowMs);
   if (isMinority(machines.size, seenMs.size)) return { ...memory, seenMs };
-  // Machines that vanish together do so within this time; a later loss counts anew.
+  // Machines that disappear together do so within one TTL. Forget older losses, so that a later one
+  // is counted separately.
   const recent = [...seenMs].filter(([, at]) => nowMs - at < agentTtlMs);
   return { ...memory, seenMs: new Map(recent) };
 }
 
-/** Why machines that are not there may be alive; undefined when they are lost. */
+/** Returns the reason why absent machines may still be alive, or undefined if they can be treated as lost. */
 export function whyInDoubt(
   { machines }: Assignments,
   options: MemoryOptions & { readonly movesInMinority: boolean },

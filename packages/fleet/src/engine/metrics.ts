@@ -1,4 +1,4 @@
-// Figures of an engine's work, under fleet's names.
+// The engine's metrics, under fleet's metric names.
 import { Counter, Durations, doublingBounds, renderFamily } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { Task } from './decide.js';
@@ -12,7 +12,7 @@ export class EngineMetrics {
     doublingBounds(0.001, 14),
     'fleet_engine_reconcile_duration_second',
   );
-  /** By the wall clock; 0 while another engine leads. */
+  /** The wall-clock time at which this engine became the leader, or 0 while it is not. */
   #leadsSinceMs = 0;
 
   leads(sinceMs: number | undefined): void {

@@ -1,14 +1,14 @@
-// The units on one machine, by the patterns that exclude units, so that one question costs as much as the
-// asking unit has patterns, and not as many as there are units.
+// The units on one machine, indexed by conflict pattern. The cost of a conflict check therefore
+// depends on the unit's patterns, and not on the number of units.
 import type { Job } from '../model/snapshot.js';
 import type { Relations } from './relations.js';
 
 export class Occupants {
   readonly #relations: Relations;
   readonly #jobs = new Map<string, Job>();
-  /** By text of a pattern: units here that have it in `Conflicts=`. */
+  /** For each pattern, the units here that list it in `Conflicts=`. */
   readonly #excluding = new Map<string, Set<string>>();
-  /** By text of a pattern: units here that it matches. */
+  /** For each pattern, the units here that it matches. */
   readonly #excluded = new Map<string, Set<string>>();
 
   constructor(relations: Relations) {
@@ -45,7 +45,7 @@ export class Occupants {
     }
   }
 
-  /** A unit here that must not be with this one; either may say so. */
+  /** Returns a unit here that conflicts with `job`. Either of the two may declare the conflict. */
   conflict(job: Job): string | undefined {
     for (const { text } of job.requirements.conflicts) {
       const found = other(this.#excluded.get(text), job.name);
@@ -58,7 +58,7 @@ export class Occupants {
     return undefined;
   }
 
-  /** A unit here that pushes this one away. */
+  /** Returns a unit here that displaces `job` through `Replaces=`. */
   replacer(job: Job): string | undefined {
     return this.#relations.replacers(job.name).find((name) => this.has(name));
   }
@@ -70,7 +70,7 @@ function enter(map: Map<string, Set<string>>, text: string, name: string): void 
   else names.add(name);
 }
 
-/** A unit does not exclude itself, although its patterns often match it. */
+/** A unit does not conflict with itself, although its patterns often match its own name. */
 function other(names: ReadonlySet<string> | undefined, own: string): string | undefined {
   for (const name of names ?? []) if (name !== own) return name;
   return undefined;

@@ -1,6 +1,6 @@
-// Where each unit belongs, from where units and machines are. Units stay where they can; the others go to
-// the machine with the fewest units, those that have to be together as one. All walks are in order of names,
-// so the same cluster gives the same result.
+// Computes where each unit belongs, given the current units and machines. Units stay where they are
+// if they can. The rest go to the machine with the fewest units, and units that must run together
+// move as a group. All iteration is in name order, so the result is deterministic.
 import type { Job, Machine } from '../model/snapshot.js';
 import { isTemplate } from '../model/unit-name.js';
 import { Relations } from './relations.js';
@@ -13,17 +13,17 @@ export type Cluster = {
 
 export type Placement = {
   readonly candidates: readonly Candidate[];
-  /** By unit: the machine where it belongs. */
+  /** For each unit, the machine on which it belongs. */
   readonly targets: ReadonlyMap<string, string>;
-  /** Units that should run and fit nowhere, by name. */
+  /** The units that should run but fit on no machine, by name. */
   readonly unplaced: ReadonlyMap<string, Job>;
-  /** By unit: why it could not stay where it was. */
+  /** For each evicted unit, the reason why it could not stay on its machine. */
   readonly left: ReadonlyMap<string, string>;
 };
 
 /**
- * Units whose machine is gone stay placed there while `isKept` says so. A unit that another one pushes away
- * by `Replaces=` goes in the round after that one has come.
+ * Units whose machine is gone stay placed on it while `isKept` returns true. A unit displaced
+ * through `Replaces=` moves in the round after its replacer has arrived.
  */
 export function placeUnits(cluster: Cluster, isKept: (machineId: string) => boolean): Placement {
   const active = sortedBy([...cluster.jobs.values()].filter(isActive), ({ name }) => name);
@@ -58,12 +58,15 @@ export function placeUnits(cluster: Cluster, isKept: (machineId: string) => bool
   return { candidates, targets, unplaced, left };
 }
 
-/** Whether some machine is to have the unit. Only instances of a template can run. */
+/** Whether the unit should be on some machine. A template cannot run, only its instances can. */
 export function isActive({ name, targetState }: Job): boolean {
   return targetState !== 'inactive' && !isTemplate(name);
 }
 
-/** Takes out the units that cannot stay, with the reason. The last of two that exclude each other goes. */
+/**
+ * Removes the units that cannot stay, and returns them with the reason. Of two conflicting units,
+ * the later by name goes.
+ */
 function evict(candidate: Candidate, globals: readonly Job[]): ReadonlyMap<Job, string> {
   const evicted = new Map<Job, string>();
   const check = (problem: (job: Job) => string | undefined): boolean => {
@@ -84,13 +87,16 @@ function evict(candidate: Candidate, globals: readonly Job[]): ReadonlyMap<Job, 
       return missing === undefined ? undefined : `MachineOf=${missing} is not on that machine`;
     })
   ) {
-    // Those that had yielded to what has gone.
+    // Readmit the global units that had yielded to an evicted unit.
     candidate.admitGlobals(globals);
   }
   return evicted;
 }
 
-/** Puts as many units of a group as possible on one machine, then the rest, and gives those. */
+/**
+ * Places as many units of a group as possible on one machine, and repeats with the rest. Returns
+ * the units that were placed.
+ */
 function placeGroup(group: readonly Job[], candidates: readonly Candidate[]): ReadonlySet<Job> {
   const housed = new Set<Job>();
   for (let left = group; left.length > 0; left = left.filter((job) => !housed.has(job))) {
@@ -120,7 +126,7 @@ function isBetter(one: Offer, other: Offer): boolean {
   return one.units < other.units;
 }
 
-/** Adds the units of a group that can be on the candidate, each with the peers that it needs. */
+/** Places on the candidate those units of a group that fit, each together with the peers that it needs. */
 function join(group: readonly Job[], candidate: Candidate): readonly Job[] {
   const others = new Map(group.map((job) => [job.name, job]));
   return group.flatMap((first) => {
@@ -146,8 +152,8 @@ function sortedBy<T>(values: readonly T[], key: (value: T) => string): T[] {
 }
 
 /**
- * Units that have to be on one machine, since one of them names the other in `MachineOf=`: each unit in one
- * group. Groups are in the order of their first units, units in order of names.
+ * Partitions the units into groups that must share a machine because of `MachineOf=`. Groups are
+ * ordered by their first unit, and the units in a group by name.
  */
 function groupsOf(jobs: ReadonlyMap<string, Job>): readonly (readonly Job[])[] {
   const neighbours = new Map<string, Set<string>>(

@@ -1,17 +1,18 @@
-// Which units the patterns of others match. Each pattern is tried once, however many units have it, and only
-// on names that begin as it does: a thousand instances that exclude each other have one pattern in common.
+// Precomputes which units match the patterns of other units. Each distinct pattern is evaluated
+// once, and only against names with its prefix, because a thousand mutually exclusive instances
+// share a single pattern.
 import type { Pattern } from '../model/pattern.js';
 import type { Job } from '../model/snapshot.js';
 
 export class Relations {
   readonly #names: readonly string[];
-  /** By text of a pattern: the units that it matches. */
+  /** For each pattern, the units that it matches. */
   readonly #matches = new Map<string, readonly string[]>();
-  /** By unit: texts of the patterns in `Conflicts=` that match it. */
+  /** For each unit, the `Conflicts=` patterns that match it. */
   readonly #conflictPatterns = new Map<string, string[]>();
   readonly #replaced = new Map<string, ReadonlySet<string>>();
   readonly #replacers = new Map<string, string[]>();
-  /** By unit: one that it needs on its machine, and excludes. */
+  /** For each unit, a peer that it needs on its machine but also conflicts with. */
   readonly #contradictions = new Map<string, string>();
 
   constructor(jobs: readonly Job[]) {
@@ -50,19 +51,20 @@ export class Relations {
     }
   }
 
-  /** A unit that this one needs on its machine, directly or not, and that must not be with it. */
+  /** Returns a unit that `name` needs on its machine, directly or indirectly, but also conflicts with. */
   contradiction(name: string): string | undefined {
     return this.#contradictions.get(name);
   }
 
-  /** Texts of the patterns with which units exclude this one. */
+  /** Returns the `Conflicts=` patterns of all units that match `name`. */
   conflictPatterns(name: string): readonly string[] {
     return this.#conflictPatterns.get(name) ?? [];
   }
 
   /**
-   * Units that push this one off their machine. Those that replace each other, in a circle, do not, nor does a
-   * unit that needs this one there: all of them would come and go for ever.
+   * Returns the units that displace `name` from their machine. Excludes units in a replacement
+   * cycle with it and units that need it as a peer, because they would keep displacing each other
+   * forever.
    */
   replacers(name: string): readonly string[] {
     return this.#replacers.get(name) ?? [];
@@ -81,7 +83,7 @@ export class Relations {
     return found;
   }
 
-  /** The place of the first name that is not below `prefix` in order. */
+  /** Returns the index of the first name that does not sort before `prefix`. */
   #firstFrom(prefix: string): number {
     let [low, high] = [0, this.#names.length];
     while (low < high) {
@@ -97,7 +99,7 @@ function excludes({ requirements }: Job, { name }: Job): boolean {
   return requirements.conflicts.some((pattern) => pattern.matches(name));
 }
 
-/** A name and all to which it leads. */
+/** Returns `from` and all names that can be reached from it. */
 function reachable(from: string, next: ReadonlyMap<string, Iterable<string>>): ReadonlySet<string> {
   const seen = new Set([from]);
   for (const name of seen) for (const one of next.get(name) ?? []) seen.add(one);

@@ -1,4 +1,4 @@
-// The units that one machine should have now. Its agent works towards them.
+// Computes the units that a machine should currently have, which its agent then converges to.
 import type { Job } from '../model/snapshot.js';
 import { isActive } from './placement.js';
 import type { Cluster } from './placement.js';
@@ -6,8 +6,9 @@ import { Relations } from './relations.js';
 import { Candidate } from './candidate.js';
 
 /**
- * Units that the engine has put on the machine, then the global ones that fit, each in order of names. Of two
- * that exclude each other the first counts, and `leaving` ones before all: they still run there.
+ * Returns the units that the engine has placed on the machine, followed by the global units that
+ * fit, each in name order. Of two conflicting units the first wins. Units in `leaving` beat all
+ * others, because they are still running.
  */
 export function unitsOn(
   cluster: Cluster,
@@ -24,7 +25,7 @@ export function unitsOn(
   for (const job of leaving) candidate.placed.add(job);
   for (const job of active) {
     const isHere = job.target === machineId && !job.requirements.isGlobal;
-    // An engine has found it fit. Whether it still is, is for engines to say.
+    // An engine found that the unit fits. Only engines decide whether it still does.
     if (isHere && candidate.placed.conflict(job) === undefined) candidate.placed.add(job);
   }
   candidate.admitGlobals(active.filter(({ requirements }) => requirements.isGlobal));

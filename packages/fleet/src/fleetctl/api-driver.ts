@@ -1,4 +1,4 @@
-// --driver=API: the cluster through a fleetd, fleet's own or ours.
+// The driver for --driver=API, which reaches the cluster through a fleetd (the original or ours).
 import { text } from 'node:stream/consumers';
 import type { UnitPlace } from '../api/extensions.js';
 import { object, readExplanation, readMachine, readUnit, readUnitState } from '../api/forms.js';
@@ -11,7 +11,7 @@ import type { ApiAnswer, ApiRequests } from '../api/requests.js';
 import type { Fleet, Report } from './fleet.js';
 
 export type ApiDriverEvents = {
-  /** Once, for the first answer that was true some seconds ago. */
+  /** Called once, for the first response with stale data. `age` is in seconds. */
   readonly onStale: (age: string) => void;
   readonly onClose: () => void;
 };
@@ -22,7 +22,7 @@ export class ApiDriver implements Fleet {
   readonly #events: ApiDriverEvents;
   #isStaleTold = false;
 
-  /** The signal ends logs that are followed. */
+  /** Aborting `signal` ends any log that is being followed. */
   constructor(requests: ApiRequests, signal: AbortSignal, events: ApiDriverEvents) {
     this.#requests = requests;
     this.#signal = signal;
@@ -38,7 +38,7 @@ export class ApiDriver implements Fleet {
     return isMissing(answer) ? undefined : this.#read(answer, readUnit);
   }
 
-  /** fleet 1.0 has no answer for the state of one unit that has none. */
+  /** Filters the list of states, because fleet 1.0 cannot report on a single unit that has no state. */
   states(unit?: string): Promise<readonly UnitState[]> {
     const query = unit === undefined ? {} : { unitName: unit };
     return this.#list('state', 'states', readUnitState, query);
@@ -55,7 +55,8 @@ export class ApiDriver implements Fleet {
 
   async setTargetState(name: string, desiredState: TargetState): Promise<boolean> {
     const answer = await this.#requests.exchange('PUT', unitPath(name), { desiredState, name });
-    // fleet takes a state for a new unit that has no text.
+    // fleet treats a state change for an unknown unit as creating one without contents, and
+    // responds with 409.
     if (isMissing(answer) || answer.status === 409) return false;
     this.#check(answer);
     return true;
@@ -155,13 +156,13 @@ function extensionPath(name: string, what: string): string {
   return `/ext/v1/units/${encodeURIComponent(name)}/${what}`;
 }
 
-/** Undefined for what is no error of the API. */
+/** Returns undefined if the body is not a fleet API error. */
 function messageOf({ body }: ApiAnswer): string | undefined {
   const message = object(object(parsed(body))?.['error'])?.['message'];
   return typeof message === 'string' ? message : undefined;
 }
 
-/** The API knows the path, and has nothing there. */
+/** Whether the API knows the path but the resource does not exist. */
 function isMissing(answer: ApiAnswer): boolean {
   return answer.status === 404 && (messageOf(answer) ?? '') !== '';
 }

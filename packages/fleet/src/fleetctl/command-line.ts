@@ -1,12 +1,12 @@
-// The command line of fleetctl. Flags may stand anywhere, and the beginning of a command's name is enough.
-// Global flags have a variable FLEETCTL_NAME each.
+// Parses the fleetctl command line. Flags may appear anywhere, and a command may be abbreviated to
+// a unique prefix. Each global flag can also be set with a FLEETCTL_NAME variable.
 import { parseArgs } from 'node:util';
 import { parseGoBoolean } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
 import { commands, globalFlags } from './command-table.js';
 import type { Flag } from './command-table.js';
 
-/** Values of flags, those that were not given included. */
+/** Flag values, with defaults for the flags that were not given. */
 export class Flags {
   readonly #given: ReadonlyMap<string, string>;
   readonly #known: readonly Flag[];
@@ -16,12 +16,12 @@ export class Flags {
     this.#known = known;
   }
 
-  /** The value as it was given; undefined without one. */
+  /** Returns the explicitly given value, or undefined if the flag was not set. */
   given(name: string): string | undefined {
     return this.#given.get(name);
   }
 
-  /** Empty when there is neither a value nor a default. */
+  /** Returns the value or its default, or an empty string if there is neither. */
   text(name: string): string {
     return this.given(name) ?? this.#known.find((flag) => flag.name === name)?.fallback ?? '';
   }
@@ -36,9 +36,10 @@ export class Flags {
 }
 
 export type CommandLine = {
-  /** Empty when there is none. */
+  /** Empty if no command was given. */
   readonly command: string;
   readonly flags: Flags;
+  /** The positional arguments after the command. */
   readonly words: readonly string[];
 };
 
@@ -46,7 +47,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 const allFlags = [...globalFlags, ...Object.values(commands).flatMap(({ flags }) => flags)];
 
-/** Throws FleetError E_FLEETCTL_USAGE. */
+/** Throws `FleetError` E_FLEETCTL_USAGE for an invalid command line. */
 export function readCommandLine(args: readonly string[], environment: Environment): CommandLine {
   const given = new Map<string, string>();
   const words: string[] = [];
@@ -59,7 +60,7 @@ export function readCommandLine(args: readonly string[], environment: Environmen
     } else if (command === '') {
       command = fullName(token.value);
     } else if (command === 'ssh' && words.length === (hasTarget(given) ? 0 : 1)) {
-      // The rest is somebody else's command line.
+      // The remaining arguments are the remote command line.
       words.push(...args.slice(token.index));
       break;
     } else {
@@ -89,7 +90,7 @@ function tokensOf(args: readonly string[]): Tokens {
   for (const { name, short, value } of allFlags) {
     const type = value === undefined ? 'boolean' : 'string';
     options[name] = { type, ...(short === undefined ? {} : { short }) };
-    // "--l", as fleetctl 1.0 wants it.
+    // fleetctl 1.0 spells short flags with two dashes, as in "--l".
     if (short !== undefined) options[short] = { type };
   }
   return parseArgs({ args: [...args], options, strict: false, tokens: true }).tokens;
@@ -112,7 +113,7 @@ function checked(where: string, text: string, kind: Flag['value']): string {
   return String(isOn);
 }
 
-/** The command that a word means. */
+/** Returns the command whose name is `prefix` or starts with it. */
 function fullName(word: string): string {
   if (commands[word] !== undefined) return word;
   const [only, ...more] = Object.keys(commands).filter((name) => name.startsWith(word));

@@ -1,11 +1,11 @@
-// Every command of fleetctl with its words and flags: one table, from which the command line is read and
-// the help texts are made. Names are those of fleetctl 1.0.
+// All fleetctl commands with their arguments and flags. Both the parser and the help output use
+// this table. The names match fleetctl 1.0.
 
 export type Flag = {
   readonly name: string;
-  /** With one dash; with two, as fleetctl 1.0 wants it, it works as well. */
+  /** The one-letter form. It works with one dash, or with two as in fleetctl 1.0. */
   readonly short?: string;
-  /** What its value is; a flag without one is true or false. */
+  /** The type of the value. Absent for a boolean flag. */
   readonly value?: 'text' | 'number';
   readonly fallback?: string;
   readonly usage: string;
@@ -13,7 +13,7 @@ export type Flag = {
 
 export type Command = {
   readonly summary: string;
-  /** Its words, as help shows them. */
+  /** The positional arguments, as help shows them. */
   readonly words: string;
   readonly description?: string;
   readonly flags: readonly Flag[];
@@ -108,7 +108,7 @@ const startsFiles =
   'template web@.service.';
 const neverWaitsForGlobal = 'Waits for the operation to complete, except for global units.';
 
-/** In the order of help. */
+/** The commands, in the order in which help lists them. */
 export const commands: Readonly<Record<string, Command>> = {
   'list-machines': {
     summary: 'List the machines of the cluster',

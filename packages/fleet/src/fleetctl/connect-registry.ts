@@ -1,4 +1,4 @@
-// The registry in etcd, for the driver of that name.
+// Connects directly to the registry in etcd, for --driver=etcd.
 import { EtcdClient, defaultEndpoints } from '@corral/etcd-client';
 import { dialMapFrom, dialVariable, jsonLogger } from '@corral/kit';
 import type { ClientTls } from '@corral/kit';

@@ -1,5 +1,5 @@
-// How fleetctl reaches the cluster: fleetd or etcd, directly or through a tunnel. The messages for
-// endpoints are those of fleetctl 1.0.
+// Connects fleetctl to the cluster through fleetd or etcd, either directly or over an SSH tunnel.
+// The endpoint error messages match fleetctl 1.0.
 import { dialMapFrom, dialVariable, readClientTls } from '@corral/kit';
 import type { ClientTls } from '@corral/kit';
 import { ApiDriver } from './api-driver.js';
@@ -10,7 +10,7 @@ import type { Io } from './context.js';
 import type { Fleet } from './fleet.js';
 import type { Tunnel } from './tunnel.js';
 
-/** Rejects with an error that says which part of the endpoint means nothing. */
+/** For an invalid endpoint, rejects with an error that names the invalid part. */
 export async function connect(flags: Flags, io: Io, command: string): Promise<Fleet> {
   const [first = ''] = flags.text('endpoint').split(',');
   const url = readEndpoint(first);

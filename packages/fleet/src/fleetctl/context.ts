@@ -1,39 +1,42 @@
-// What the commands of fleetctl are given, and how they end.
+// The I/O and the context that fleetctl commands receive.
 import type { Readable, Writable } from 'node:stream';
 import type { Clock } from '@corral/kit';
 import type { Flags } from './command-line.js';
 import type { Fleet } from './fleet.js';
 
 export type Program = {
-  /** Rejects when it cannot start. */
+  /** Rejects if the program cannot be started. */
   readonly exitCode: Promise<number>;
   readonly stop: () => void;
 };
 
-/** Machines as the caller reaches them. Every method gives the exit code. */
+/** Runs commands on the cluster's machines. Every method resolves to the exit code. */
 export interface Reach {
-  /** Runs a program there, which reads nothing. */
+  /** Runs a program on the machine, without standard input. */
   run(machineId: string, words: readonly string[]): Promise<number>;
-  /** Runs a line of its shell; an empty one is a login. */
+  /** Runs `line` in the machine's shell. An empty line starts a login shell. */
   shell(machineId: string, line: string): Promise<number>;
 }
 
 export type Io = {
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
-  /** Standard input and output as bytes. */
+  /** Standard input and output as byte streams. */
   readonly input: Readable;
   readonly output: Writable;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** With our own input and output; resolves with the exit code, and rejects when it cannot start. */
+  /**
+   * Runs a program that inherits this process's input and output. Resolves to the exit code, and
+   * rejects if the program cannot be started.
+   */
   readonly runProgram: (words: readonly string[]) => Promise<number>;
-  /** In the background, without input and output. */
+  /** Starts a program in the background, without input or output. */
   readonly startProgram: (words: readonly string[]) => Program;
-  /** Of the machine that we run on; undefined when it has none. */
+  /** Returns the ID of the local machine, or undefined if it has none. */
   readonly machineId: () => string | undefined;
-  /** In place of ssh. */
+  /** Runs commands on machines in place of ssh. */
   readonly reach?: Reach | undefined;
 };
 
@@ -44,5 +47,5 @@ export type Context = Io & {
   readonly fleet: Fleet;
 };
 
-/** Gives the exit code. */
+/** Runs a command and resolves to its exit code. */
 export type Run = (context: Context) => Promise<number>;

@@ -1,4 +1,5 @@
-// submit, load and start: bring units to the cluster, then as far as the command says.
+// The `submit`, `load` and `start` commands. Each uploads the units and then advances them to the
+// command's target state.
 import { isGlobal } from '../model/views.js';
 import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
@@ -41,7 +42,7 @@ async function load({ fleet }: Context, { name, targetState }: UnitView): Promis
   return targetState !== 'loaded' && fleet.setTargetState(name, 'loaded');
 }
 
-/** False when the unit runs. A unit that was launched and has ended since is started again. */
+/** Resolves to false if the unit is already running. A launched unit that has since exited is started again. */
 async function start(context: Context, unit: UnitView, judges: Judges): Promise<boolean> {
   const { fleet } = context;
   const { name, targetState, currentState, machineId, file } = unit;
@@ -56,14 +57,17 @@ async function start(context: Context, unit: UnitView, judges: Judges): Promise<
   return true;
 }
 
-/** Agents act on a change only, so the unit is loaded for a moment. False when it did not stop. */
+/**
+ * Restarts a unit by briefly setting it to loaded, because agents only act on a change of target
+ * state. Resolves to false if it did not stop.
+ */
 export async function relaunch(context: Context, name: string, judges: Judges): Promise<boolean> {
   const { fleet } = context;
   await fleet.setTargetState(name, 'loaded');
   try {
     return await waitForUnits(context, [name], judges.isStopped);
   } finally {
-    // Also when the user has lost patience: the unit was meant to run.
+    // Relaunch even if the wait was interrupted or timed out, because the unit is meant to run.
     await fleet.setTargetState(name, 'launched');
   }
 }

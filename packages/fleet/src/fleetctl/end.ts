@@ -1,4 +1,4 @@
-// stop, unload and destroy.
+// The `stop`, `unload` and `destroy` commands.
 import { isGlobal } from '../model/views.js';
 import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
@@ -19,7 +19,7 @@ export async function run(context: Context): Promise<number> {
       stderr(`Unable to stop unit ${unit.name} in state inactive\n`);
       isFine = false;
     }
-    // A unit that waits for a machine is stopped as well.
+    // Check the target state, so that a unit that is still waiting for a machine is stopped too.
     const isDown = unit.targetState === 'inactive' || unit.targetState === targetState;
     if (isDown || !(await context.fleet.setTargetState(unit.name, targetState))) continue;
     if (isGlobal(unit)) context.stdout(`Triggered global unit ${unit.name} ${command}\n`);

@@ -1,4 +1,4 @@
-// fd-forward: fleetctl 1.0 runs it at the other end of its tunnels.
+// The `fd-forward` command, which fleetctl 1.0 runs at the remote end of its tunnels.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Io } from './context.js';

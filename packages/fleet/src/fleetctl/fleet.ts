@@ -1,29 +1,35 @@
-// The cluster as commands use it, whichever way it is reached.
+// The interface through which commands access the cluster. Each driver implements it.
 import type { UnitPlace } from '../api/extensions.js';
 import type { Explanation } from '../engine/explain.js';
 import type { NewUnit } from '../registry/registry.js';
 import type { StartRequest, TargetState, UnitState } from '../model/snapshot.js';
 import type { MachineView, UnitView } from '../model/views.js';
 
-/** Every method rejects with an error whose message is for the user. */
+/** On failure, every method rejects with an error whose message is meant for the user. */
 export interface Fleet {
-  /** By name. */
+  /** Lists all units, sorted by name. */
   units(): Promise<readonly UnitView[]>;
   unit(name: string): Promise<UnitView | undefined>;
-  /** Of one unit, or of all. */
+  /** Returns the states of one unit, or of all units. */
   states(unit?: string): Promise<readonly UnitState[]>;
   machines(): Promise<readonly MachineView[]>;
-  /** Stores a unit, or gives one another text. */
+  /** Creates a unit, or replaces the contents of an existing one. */
   createUnit(unit: NewUnit): Promise<void>;
-  /** False when there is no such unit. */
+  /** Resolves to false if the unit does not exist. */
   setTargetState(name: string, state: TargetState): Promise<boolean>;
-  /** Starts a unit that is launched already; false when the cluster knows no such wish. */
+  /** Starts a unit that is already launched. Resolves to false if the cluster does not support this request. */
   startAgain(name: string, command: StartRequest['command']): Promise<boolean>;
-  /** False when there is no such unit. */
+  /** Resolves to false if the unit does not exist. */
   destroyUnit(name: string): Promise<boolean>;
-  /** Why a unit is where it is; undefined when there is no such unit, or nobody offers that. */
+  /**
+   * Explains a unit's placement. Resolves to undefined if the unit does not exist or the cluster
+   * does not support this request.
+   */
   explain(name: string): Promise<Explanation | undefined>;
-  /** What the machine of a unit tells of it; undefined when nobody offers that. */
+  /**
+   * Streams a unit's status or log from its machine. Resolves to undefined if the cluster does not
+   * support this request.
+   */
   report(place: UnitPlace, wanted: Report): Promise<AsyncIterable<string> | undefined>;
   close(): void;
 }

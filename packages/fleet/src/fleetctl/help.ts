@@ -1,4 +1,4 @@
-// The help texts, made from the table of commands in the layout of fleetctl.
+// Generates the help texts from the command table, in fleetctl's layout.
 import { helpColumns } from '@corral/kit';
 import { commands, globalFlags } from './command-table.js';
 import type { Command, Flag } from './command-table.js';

@@ -1,5 +1,5 @@
-// When a unit is launched, stopped, unloaded or gone. What fleet calls launched has only been asked to
-// start; these look at what systemd says as well.
+// Decides when a unit counts as started, stopped, unloaded or gone. In fleet, "launched" only means
+// that a start was requested, so these checks also consider the state that systemd reports.
 import type { Clock } from '@corral/kit';
 import type { UnitState } from '../model/snapshot.js';
 import type { UnitView } from '../model/views.js';
@@ -8,9 +8,12 @@ import { MachineNames } from './machine-names.js';
 import { done } from './waiting.js';
 import type { Judge, Seen, Verdict } from './waiting.js';
 
-/** Machines report each second, so what has just been asked for shows later. */
+/**
+ * How long an unchanged state is considered possibly stale. Machines report once per second, so a
+ * request takes a while to show.
+ */
 const settlingMs = 3_000;
-/** States of a unit that works. */
+/** The systemd active states of a running unit. */
 export const running = ['active', 'reloading'];
 const changing = ['activating', 'deactivating', 'maintenance'];
 
@@ -19,9 +22,9 @@ export class Judges {
   readonly #names: MachineNames;
   readonly #clock: Clock;
   readonly #stdout: (text: string) => void;
-  /** States of units before their start was asked for. */
+  /** The active state of each unit before its start was requested. */
   readonly #before = new Map<string, string | undefined>();
-  /** Since when a launched unit has its state. */
+  /** The current active state of each launched unit, and when it was first observed. */
   readonly #since = new Map<string, { readonly state: string; readonly at: number }>();
 
   constructor({ fleet, clock, stdout }: Pick<Context, 'fleet' | 'clock' | 'stdout'>) {
@@ -31,7 +34,10 @@ export class Judges {
     this.#stdout = stdout;
   }
 
-  /** For `isStarted`: a unit that had failed before has not failed again. */
+  /**
+   * Records a unit's state before it is started, so that `isStarted` does not mistake an old
+   * failure for a new one.
+   */
   remember(name: string, state: UnitState | undefined): void {
     this.#before.set(name, state?.activeState);
   }
@@ -60,7 +66,7 @@ export class Judges {
     return { kind: 'failed', why: `${what} on ${place}. See fleetctl status ${name}` };
   };
 
-  /** Still on its machine, and down. */
+  /** Done when the unit is no longer running. It stays loaded on its machine. */
   readonly isStopped: Judge = async (name, seen) => {
     const { unit } = seen;
     if (unit === undefined) return gone;
@@ -89,7 +95,7 @@ export class Judges {
     return done;
   };
 
-  /** Destroyed, and no machine has it any more. */
+  /** Done when no machine reports a state for the destroyed unit any more. */
   readonly isGone: Judge = async (_name, { states }) => {
     const [state] = states;
     if (state === undefined) return done;
@@ -113,7 +119,7 @@ export class Judges {
   }
 
   async #tell(unit: UnitView): Promise<void> {
-    // The engine takes it off the machine a moment later.
+    // An inactive unit may still have a machine, because the engine unschedules it a moment later.
     const isOff = unit.currentState === 'inactive' || unit.machineId === undefined;
     const place = isOff ? '' : ` on ${await this.#placeOf(unit)}`;
     this.#stdout(`Unit ${unit.name} ${unit.currentState}${place}\n`);

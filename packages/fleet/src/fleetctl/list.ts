@@ -1,4 +1,5 @@
-// list-machines, list-units and list-unit-files: tables with columns to choose.
+// The `list-machines`, `list-units` and `list-unit-files` commands, which print tables with
+// selectable columns.
 import type { UnitState } from '../model/snapshot.js';
 import { isGlobal } from '../model/views.js';
 import type { MachineView, UnitView } from '../model/views.js';
@@ -59,7 +60,7 @@ function unitColumns(placeOf: PlaceOf, shortHash: ShortHash): Columns<UnitView> 
     dstate: ({ targetState }) => targetState,
     state: (unit) => (isGlobal(unit) ? '' : unit.currentState),
     target,
-    // The old name of the column.
+    // The former name of the `target` column.
     tmachine: target,
     desc: ({ file }) =>
       file.options.find(({ section, name }) => section === 'Unit' && name === 'Description')
@@ -96,14 +97,14 @@ async function print<T>(
   return 0;
 }
 
-/** Texts of users must not look like more columns, or steer the terminal. */
+/** Replaces control characters, so that user-provided text can neither add columns nor control the terminal. */
 function oneLine(text: string): string {
   return text === '' ? '-' : text.replace(/\p{Cc}+/gu, ' ');
 }
 
 const tabWidth = 8;
 
-/** As fleetctl prints them: columns begin at multiples of 8, with tabs between. */
+/** Renders a table as fleetctl does. Columns are separated by tabs and start at multiples of 8. */
 function renderTable(rows: readonly (readonly string[])[]): string {
   const [first = []] = rows;
   const widths = first.map((_, column) => {

@@ -1,4 +1,4 @@
-// Machines as fleetctl names them: the beginning of the id, and the address.
+// Formats machine names as fleetctl does, as an ID prefix followed by the address.
 import type { MachineView } from '../model/views.js';
 import type { Fleet } from './fleet.js';
 
@@ -8,7 +8,7 @@ export function shortId(id: string, isFull = false): string {
   return isFull ? id : `${id.slice(0, idLength)}...`;
 }
 
-/** Asks for the machines once, and once more for each that is not among them. */
+/** Caches the machine list, and fetches it again once for each ID that is not in the cache. */
 export class MachineNames {
   readonly #fleet: Pick<Fleet, 'machines'>;
   #known: ReadonlyMap<string, MachineView> = new Map();
@@ -18,7 +18,7 @@ export class MachineNames {
     this.#fleet = fleet;
   }
 
-  /** With its address, if it is there. */
+  /** Formats the machine's ID, with its address if that is known. */
   async of(id: string, isFull = false): Promise<string> {
     const address = (await this.find(id))?.publicIp ?? '';
     return `${shortId(id, isFull)}${address === '' ? '' : `/${address}`}`;

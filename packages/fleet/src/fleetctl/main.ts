@@ -1,4 +1,4 @@
-// The fleetctl process.
+// The entry point of fleetctl.
 import { spawn } from 'node:child_process';
 import { exitCodeOf, ownMachineId, systemClock } from '@corral/kit';
 import type { Program } from './context.js';
@@ -7,7 +7,7 @@ import { runFleetctl } from './run.js';
 const interrupted = new AbortController();
 process.once('SIGINT', () => {
   interrupted.abort(new Error('interrupted'));
-  // What has no answer is not waited for.
+  // Exit even if a request never gets a response.
   systemClock.setTimer(2_000, () => process.exit(130), { background: true });
 });
 

@@ -1,4 +1,5 @@
-// cat and explain: the text of one unit as the cluster keeps it, and why the unit is where it is.
+// The `cat` and `explain` commands, which print a unit's stored contents and the reason for its
+// placement.
 import type { Context } from './context.js';
 import { MachineNames } from './machine-names.js';
 import { unitNameOf } from './unit-words.js';

@@ -1,10 +1,13 @@
-// Reads a unit file that the user names: up to a limit, and no longer than the command is wanted.
+// Reads a user-specified unit file, with a size limit and support for interruption.
 import { once } from 'node:events';
 import { readLimited } from '@corral/kit';
 
 const unitBytesMax = 1024 * 1024;
 
-/** Rejects with TooLargeError, the system's error, or the reason of the signal: a pipe may never end. */
+/**
+ * Rejects with `TooLargeError`, a system error, or the signal's reason. The signal matters because
+ * a pipe may never end.
+ */
 export async function readUnitBytes(path: string, signal: AbortSignal): Promise<Buffer> {
   signal.throwIfAborted();
   const done = new AbortController();

@@ -1,4 +1,4 @@
-// --driver=etcd: the registry itself, without a fleetd.
+// The driver for --driver=etcd, which accesses the registry directly without a fleetd.
 import type { EtcdClient } from '@corral/etcd-client';
 import { explainUnit } from '../engine/explain.js';
 import type { Explanation } from '../engine/explain.js';
@@ -56,7 +56,7 @@ export class RegistryDriver implements Fleet {
     return explainUnit(await this.#registry.snapshot(), name);
   }
 
-  /** Machines tell the registry nothing in words. */
+  /** The registry holds no status text or logs. */
   report(): Promise<undefined> {
     return Promise.resolve(undefined);
   }

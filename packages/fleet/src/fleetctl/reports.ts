@@ -1,5 +1,5 @@
-// status and journal: what the machine of a unit tells of it. fleetd passes it on where it can; else
-// systemd is asked there, through ssh.
+// The `status` and `journal` commands. They get a unit's status or log from fleetd if it supports
+// that, and otherwise query systemd on the unit's machine through ssh.
 import { isGlobal } from '../model/views.js';
 import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
@@ -9,7 +9,7 @@ import { MachineNames } from './machine-names.js';
 import { quoted, runSsh } from './ssh-program.js';
 import { unitNameOf } from './unit-words.js';
 
-/** Of systemctl, for a unit that does not run. */
+/** The exit code of systemctl for a unit that is not running. */
 const notRunning = 3;
 
 export async function run(context: Context): Promise<number> {
@@ -60,7 +60,7 @@ async function tell(context: Context, unit: string, machineId: string): Promise<
     command === 'status'
       ? { kind: 'status' }
       : { kind: 'log', lines: flags.number('lines'), follow: flags.isOn('follow') };
-  // Other formats are journalctl's own.
+  // Only journalctl supports the other output formats.
   const isOffered = command === 'status' || flags.text('output') === 'short';
   const report = isOffered ? await fleet.report({ unit, machineId }, wanted) : undefined;
   if (report === undefined) return askSystemd(context, unit, machineId);

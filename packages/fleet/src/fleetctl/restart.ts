@@ -1,4 +1,5 @@
-// restart: stops and starts units, one after the other, so that some of a service always run.
+// The `restart` command. It restarts units one at a time, so that some instances of a service keep
+// running.
 import { isGlobal } from '../model/views.js';
 import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
@@ -23,7 +24,7 @@ export async function run(context: Context): Promise<number> {
   return isFine ? 0 : 1;
 }
 
-/** False when it has failed. A unit that nobody has started is left alone, which is no failure for fleet. */
+/** Resolves to false on failure. An inactive unit is skipped, which fleet does not count as a failure. */
 async function restart(context: Context, unit: UnitView): Promise<boolean> {
   const { fleet, flags, stdout, stderr } = context;
   const { name, targetState } = unit;

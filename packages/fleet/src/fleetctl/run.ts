@@ -1,4 +1,4 @@
-// fleetctl: one command for a cluster. Each command is loaded when it is asked for.
+// Runs one fleetctl command against a cluster. Each command's module is loaded on demand.
 import { errorMessage } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
 import { fleetVersion } from '../model/version.js';
@@ -7,7 +7,7 @@ import type { CommandLine } from './command-line.js';
 import { commands } from './command-table.js';
 import type { Io, Run } from './context.js';
 
-/** Runs one command line; gives the exit code. Never rejects. */
+/** Runs one command line and returns the exit code. Never rejects. */
 export async function runFleetctl(args: readonly string[], io: Io): Promise<number> {
   try {
     const line = readCommandLine(args, io.environment);
@@ -22,7 +22,7 @@ export async function runFleetctl(args: readonly string[], io: Io): Promise<numb
   }
 }
 
-/** Help and version, for which no cluster is needed; undefined for other commands. */
+/** Returns the help or version text, which needs no cluster, or undefined for any other command. */
 export async function told({ command, flags, words }: CommandLine): Promise<string | undefined> {
   if (command === 'version' || flags.isOn('version')) return `fleetctl version ${fleetVersion}\n`;
   const isHelp = command === '' || command === 'help';

@@ -1,9 +1,13 @@
-// Machines are reached with the ssh program, so that the user's configuration, keys and known hosts count.
+// Builds and runs ssh command lines. Using the ssh program means that the user's configuration,
+// keys and known hosts apply.
 import { dialMapFrom, dialVariable, homeFrom } from '@corral/kit';
 import type { Flags } from './command-line.js';
 import type { Context } from './context.js';
 
-/** Gives the exit code; 1 where ssh would reach another machine than the node. */
+/**
+ * Runs ssh and resolves to its exit code. Resolves to 1 without running it if `host` is a process
+ * node, because ssh would reach the host machine instead.
+ */
 export function runSsh(
   { flags, environment, stderr, runProgram }: Context,
   host: string,
@@ -19,9 +23,7 @@ export function runSsh(
   return Promise.resolve(1);
 }
 
-/**
- * A command line of ssh. `options` stand before the host; the words behind it go to the shell there.
- */
+/** Builds an ssh command line. `options` precede the host, and `remoteArgs` go to the remote shell. */
 function sshWords(
   flags: Flags,
   host: string,
@@ -43,7 +45,10 @@ function sshWords(
   ];
 }
 
-/** Forwards a unix socket of ours to `target`, a socket or HOST:PORT that the host of --tunnel reaches. */
+/**
+ * Builds the ssh command that forwards the local `socketPath` to `target`, which is a socket or
+ * HOST:PORT as seen from the --tunnel host.
+ */
 export function tunnelWords(flags: Flags, socketPath: string, target: string): readonly string[] {
   const [, host = '', port] = /^(.*?)(?::(\d+))?$/.exec(flags.text('tunnel')) ?? [];
   const forward = ['-N', '-o', 'ExitOnForwardFailure=yes', '-L', `${socketPath}:${target}`];
@@ -69,7 +74,7 @@ function common(flags: Flags): readonly string[] {
   ];
 }
 
-/** A word as a shell takes it unchanged. */
+/** Quotes an argument so that a shell passes it through unchanged. */
 export function quoted(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -1,4 +1,4 @@
-// ssh: a shell or a command on a machine, which an id or a unit names.
+// The `ssh` command, which opens a shell or runs a command on a machine selected by ID or by unit.
 import { isGlobal } from '../model/views.js';
 import type { MachineView } from '../model/views.js';
 import type { Context } from './context.js';

@@ -1,5 +1,5 @@
-// Brings the units of a command to the cluster, where it does not have them yet. All are looked at before
-// the first one is sent, so that a bad file changes nothing.
+// Submits a command's units to the cluster if they are not there yet. All units are validated
+// before the first is sent, so a bad file changes nothing.
 import { dirname, join } from 'node:path';
 import { decodeText, errorMessage, systemErrorCode } from '@corral/kit';
 import { unknownRequirements } from '../model/requirements.js';
@@ -13,7 +13,10 @@ import type { Context } from './context.js';
 import { readUnitBytes } from './read-file.js';
 import { unitNameOf } from './unit-words.js';
 
-/** The states in which --replace changes a unit: submit would stop others without being asked. */
+/**
+ * For each command, the target states in which --replace may change a unit. `submit` replaces only
+ * inactive units, because it would otherwise stop a unit unexpectedly.
+ */
 const replaceable: Readonly<Record<string, readonly TargetState[]>> = {
   submit: ['inactive'],
   load: ['inactive', 'loaded', 'launched'],
@@ -22,13 +25,13 @@ const replaceable: Readonly<Record<string, readonly TargetState[]>> = {
 
 type Plan = {
   readonly name: string;
-  /** What the cluster has of it. */
+  /** The unit as the cluster has it, if it exists. */
   readonly known: UnitView | undefined;
-  /** What it gets; undefined keeps what it has. */
+  /** The contents to upload. Undefined keeps the current contents. */
   readonly file: UnitFile | undefined;
 };
 
-/** The names of the units, in order; undefined when one of them is refused, which it has said. */
+/** Resolves to the unit names in order. If any unit is invalid, prints the problems and resolves to undefined. */
 export async function submitUnits(context: Context): Promise<readonly string[] | undefined> {
   const { command, fleet, signal, stdout, stderr } = context;
   const plans = new Map<string, Plan>();
@@ -57,7 +60,7 @@ export async function submitUnits(context: Context): Promise<readonly string[] |
   return [...plans.keys()];
 }
 
-/** What to do for a word, or why nothing can be done. */
+/** Returns the plan for one argument, or an error message. */
 async function planUnit(context: Context, word: string): Promise<Plan | string> {
   const name = unitNameOf(word);
   const nameProblem = unitNameProblem(name);
@@ -71,7 +74,10 @@ async function planUnit(context: Context, word: string): Promise<Plan | string> 
   return problem === undefined ? { name, known, file } : `Unit ${name}: ${problem}`;
 }
 
-/** Only --replace changes it; whatever its file is like, the unit goes on without that. */
+/**
+ * Plans for a unit that the cluster already has. Without --replace the unit stays unchanged, even
+ * if its local file differs or is unreadable.
+ */
 async function planKnown(
   { command, flags, signal, stdout, stderr }: Context,
   word: string,
@@ -101,7 +107,10 @@ async function planKnown(
   return kept;
 }
 
-/** Its own file counts first, then its template in the cluster, and the one beside it. */
+/**
+ * Finds the contents of a new unit. Its own file comes first, then its template in the cluster,
+ * then the template file next to it.
+ */
 async function textOfNew(
   { fleet, flags, signal, stderr }: Context,
   word: string,
@@ -146,7 +155,10 @@ type LocalFile = {
   readonly isTemplate: boolean;
 };
 
-/** The file that a word names, or that of its template beside it; a text says why it cannot be read. */
+/**
+ * Reads the file that `arg` names, or else the template file next to it. Returns an error message
+ * if the file cannot be read.
+ */
 async function findFile(
   word: string,
   signal: AbortSignal,

@@ -1,4 +1,5 @@
-// --tunnel: fleetd behind another host. ssh forwards a socket of ours, in a folder that is closed to others.
+// Implements --tunnel, which reaches fleetd through another host. ssh forwards a local socket that
+// lives in a private directory.
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +10,7 @@ import { tunnelWords } from './ssh-program.js';
 
 export type Tunnel = { readonly socketPath: string; close(): void };
 
-/** Rejects when ssh ends before the tunnel is there. */
+/** Rejects if ssh exits before the tunnel is established. */
 export async function openTunnel(flags: Flags, io: Io, target: string): Promise<Tunnel> {
   const folder = mkdtempSync(join(tmpdir(), 'fleetctl-'));
   const socketPath = join(folder, 'fleet.sock');
@@ -24,7 +25,8 @@ export async function openTunnel(flags: Flags, io: Io, target: string): Promise<
   try {
     const isThere = (): true | undefined => existsSync(socketPath) || undefined;
     const what = `a tunnel to ${flags.text('tunnel')}`;
-    // The user may have to type a passphrase. ssh itself gives up on hosts that do not answer.
+    // The timeout is long because the user may have to type a passphrase. ssh has its own timeout
+    // for unresponsive hosts.
     const wait = { clock: io.clock, what, timeoutMs: 600_000, signal: io.signal };
     await Promise.race([poll(isThere, wait), ended]);
   } catch (error) {

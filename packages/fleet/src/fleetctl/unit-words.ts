@@ -1,4 +1,5 @@
-// Words that name units: `web`, `web.service` and `units/web.service` are the same one.
+// Resolves arguments that name units. `web`, `web.service` and `units/web.service` all name the
+// same unit.
 import { basename } from 'node:path';
 import { withUnitType } from '../model/unit-name.js';
 import type { UnitView } from '../model/views.js';
@@ -8,7 +9,10 @@ export function unitNameOf(word: string): string {
   return withUnitType(basename(word));
 }
 
-/** Those of the command's words that the cluster knows; says which it does not. */
+/**
+ * Returns the units named by the command's arguments that exist in the cluster, and reports the
+ * others on standard error.
+ */
 export async function knownUnits({ words, fleet, stderr }: Context): Promise<readonly UnitView[]> {
   if (words.length === 0) {
     stderr('No units given\n');

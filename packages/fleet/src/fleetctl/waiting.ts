@@ -1,15 +1,16 @@
-// Waits until units are as a command wants them. After some seconds the user learns what is missing.
+// Waits until units reach the state that a command requested. After a few seconds, prints what it
+// is waiting for.
 import type { UnitState } from '../model/snapshot.js';
 import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
 
-/** Undefined when the unit is gone. */
+/** One poll's view of a unit. `unit` is undefined if the unit no longer exists. */
 export type Seen = { readonly unit: UnitView | undefined; readonly states: readonly UnitState[] };
 
 export type Verdict =
   | { readonly kind: 'done' }
   | { readonly kind: 'failed'; readonly why: string }
-  /** `reason` goes on after "Unit x ". */
+  /** `reason` completes a sentence that starts with "Unit x ". */
   | { readonly kind: 'waiting'; readonly why: string };
 
 export type Judge = (name: string, seen: Seen) => Promise<Verdict> | Verdict;
@@ -17,11 +18,11 @@ export type Judge = (name: string, seen: Seen) => Promise<Verdict> | Verdict;
 export const done: Verdict = { kind: 'done' };
 
 const pauseMs = 250;
-/** What --block-attempts counts. */
+/** The duration of one attempt, as counted by --block-attempts. */
 const attemptMs = 2_000;
 const patienceMs = 5_000;
 
-/** False when a unit has failed or the time is over; then it has said why. */
+/** Resolves to false, after printing the reason, if a unit failed or the wait timed out. */
 export async function waitForUnits(
   context: Context,
   names: readonly string[],
@@ -62,7 +63,7 @@ export async function waitForUnits(
   return isFine;
 }
 
-/** All at once where there are many. */
+/** Fetches the current state of the units. For several units, it lists them all in one request. */
 async function look(
   fleet: Context['fleet'],
   names: readonly string[],

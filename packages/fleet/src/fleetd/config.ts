@@ -1,4 +1,4 @@
-// The configuration of fleetd: what it is started with, as values that its parts take.
+// Parses fleetd's command line and settings into the typed configuration that its components take.
 import {
   errorMessage,
   goFlagsMessage,
@@ -27,13 +27,13 @@ export type FleetdConfig = {
   readonly keyPrefix: string;
   readonly engineIntervalMs: number;
   readonly agentTtlMs: number;
-  /** Empty: the address with which the machine reaches others. */
+  /** If empty, the address through which the machine reaches other hosts is used. */
   readonly publicIp: string;
   readonly metadata: ReadonlyMap<string, string>;
   readonly pageLimit: number;
-  /** Besides the sockets that systemd hands over. */
+  /** Addresses to listen on, in addition to the sockets that systemd passes. */
   readonly listen: readonly Place[];
-  /** 0: other machines get no reports of units from this one. */
+  /** The port on which other machines can fetch unit reports from this one. 0 disables it. */
   readonly reportsPort: number;
   readonly isEngineDisabled: boolean;
   readonly isWatching: boolean;
@@ -41,7 +41,7 @@ export type FleetdConfig = {
   readonly fenceFile: string;
   readonly isFencing: boolean;
   readonly movesInMinority: boolean;
-  /** For the log. */
+  /** Messages about ignored settings, to be logged. */
   readonly notices: readonly string[];
 };
 
@@ -66,7 +66,7 @@ const flags = new Map([
   ['version', { boolean: true }],
 ]);
 
-/** Throws FleetError E_FLEETD_CONFIG, whose message names the setting and where it is from. */
+/** Throws FleetError E_FLEETD_CONFIG, whose message names the setting and its source. */
 export function readConfig(words: readonly string[], environment: Environment): Reading {
   const parsed = parseGoFlags(words, flags);
   if (!parsed.ok) {
@@ -137,7 +137,7 @@ function configFrom(file: string | undefined, environment: Environment): FleetdC
   };
 }
 
-/** `a,b`, or `["a","b"]` as files have it. */
+/** Accepts `a,b`, or `["a","b"]` as written in config files. */
 function listOf(setting: Setting): readonly string[] {
   const bare = setting.text.replace(/^\[(.*)\]$/, '$1');
   const urls = bare.split(',').map((part) => part.trim().replace(/^"(.*)"$/, '$1'));
@@ -162,7 +162,7 @@ function portOf(setting: Setting): number {
   throw refused(setting, `${setting.text} is not a port`);
 }
 
-/** Items without `=` are left out, as fleet does; the last of two with one name counts. */
+/** Ignores items without `=`, as fleet does. For a duplicate key, the last value wins. */
 function metadataOf(text: string): ReadonlyMap<string, string> {
   return new Map(
     text.split(',').flatMap((item) => {
@@ -193,7 +193,10 @@ function booleanOf(setting: Setting): boolean {
 
 const units: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 
-/** As Go writes them: 30s, 1m30s. Keys cannot live shorter than a second, and are renewed before. */
+/**
+ * Parses a Go duration such as 30s or 1m30s. The minimum is 2s, because a key's TTL is at least a
+ * second and it must be renewed before then.
+ */
 function durationOf(setting: Setting): number {
   const parts = [...setting.text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g)];
   const isWhole = parts.map(([part]) => part).join('') === setting.text && parts.length > 0;

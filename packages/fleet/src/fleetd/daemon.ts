@@ -1,4 +1,4 @@
-// The parts of fleetd as one running thing, without process, signals and sockets.
+// Wires fleetd's components together. The process, its signals and its sockets are handled in main.ts.
 import type { RequestListener } from 'node:http';
 import { EtcdClient } from '@corral/etcd-client';
 import type { EtcdClientOptions } from '@corral/etcd-client';
@@ -37,7 +37,7 @@ export type FleetdOptions = {
   >;
   readonly etcd: EtcdClientOptions;
   readonly machineId: string;
-  /** As it is now. */
+  /** Returns the current address. */
   readonly publicIp: () => string;
   readonly units: UnitManager;
   readonly fenceMemory: FenceMemory;
@@ -45,12 +45,12 @@ export type FleetdOptions = {
   readonly logger: Logger;
 };
 
-/** In case a watch hangs on a connection that is cut. */
+/** A periodic reread, in case a watch hangs on a broken connection. */
 const rereadMs = 30_000;
-/** fleet without watches. */
+/** fleet's polling interval when watches are disabled. */
 const pollMs = 5_000;
 
-/** For an answer about the store itself: it is asked again before a time to live is over. */
+/** The timeout for probing a store member. It is short enough to allow retries within one TTL. */
 const askMs = (agentTtlMs: number): number => Math.min(1_000, agentTtlMs / 30);
 
 export class Fleetd {
@@ -62,13 +62,13 @@ export class Fleetd {
   readonly #api: FastifyInstance;
   readonly #reportsApi: FastifyInstance;
 
-  /** For clients of this machine. */
+  /** Handles API requests from this machine's clients. */
   readonly answer: RequestListener = (request, response) => void pass(this.#api, request, response);
-  /** For the daemons of other machines. */
+  /** Handles report requests from the daemons of other machines. */
   readonly report: RequestListener = (request, response) =>
     void pass(this.#reportsApi, request, response);
 
-  /** Begins at once, also while the store is away. */
+  /** Starts immediately, even if the store is unavailable. */
   constructor(options: FleetdOptions) {
     const { config, machineId, publicIp, units, clock, logger } = options;
     const { keyPrefix: prefix, agentTtlMs, isWatching, isEngineDisabled } = config;
@@ -117,17 +117,17 @@ export class Fleetd {
     });
   }
 
-  /** Stops all units of fleet on this machine, and takes it from the registry as far as the store answers. */
+  /** Stops all fleet units on this machine, and removes the machine from the registry if the store responds. */
   async close(): Promise<void> {
     await this.#end([this.#agent.close(), this.#engine?.close() ?? Promise.resolve()]);
   }
 
-  /** Leaves units and registry as they are, for the next fleetd of this machine. */
+  /** Stops the daemon, leaving the units and the registry untouched for this machine's next fleetd. */
   async abandon(): Promise<void> {
     await this.#end([this.#agent.abandon(), this.#engine?.abandon() ?? Promise.resolve()]);
   }
 
-  /** For people who look for a fault. */
+  /** Dumps the daemon's state for debugging. */
   describe(): Readonly<Record<string, unknown>> {
     return this.#agent.describe();
   }
@@ -155,7 +155,7 @@ export class Fleetd {
     { etcd, view }: { readonly etcd: EtcdClient; readonly view: ClusterView },
   ): Engine {
     const { keyPrefix: prefix, engineIntervalMs: intervalMs, agentTtlMs, movesInMinority } = config;
-    // Keys live for whole seconds.
+    // Key TTLs are whole seconds.
     const ttlMs = Math.max(1, Math.floor((5 * intervalMs) / 1_000)) * 1_000;
     const keys = new LeaseKeys({ etcd, prefix });
     return new Engine({

@@ -1,5 +1,6 @@
-// The time from which this machine's fence counts, for the next fleetd. A file below /run is gone with the
-// units when the machine starts again; wall clocks may jump, so it has the time since then.
+// Stores the start of this machine's fence countdown for the next fleetd. The file is under /run,
+// so a reboot removes it along with the units. The time is stored as uptime, because the wall clock
+// can jump.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { errorMessage } from '@corral/kit';

@@ -1,4 +1,4 @@
-// This machine as fleetd finds it: its id, and the address with which it reaches others.
+// Determines this machine's ID, and the address through which it reaches other hosts.
 import { networkInterfaces } from 'node:os';
 import { TooLargeError, defaultInterface, errorMessage, readLimitedSync } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
@@ -8,7 +8,7 @@ const idFileBytesMax = 64 * 1024;
 /** Throws FleetError E_FLEETD_CONFIG. */
 export function readMachineId(file: string): string {
   const id = readText(file).trim();
-  // It becomes a part of keys.
+  // The ID becomes part of registry keys.
   if (/^[\w.:-]+$/.test(id)) return id;
   const why = id === '' ? 'is empty' : `contains ${JSON.stringify(id.slice(0, 40))}`;
   throw noMachineId(`${file} ${why}. Run systemd-machine-id-setup to create a new ID`);
@@ -28,7 +28,7 @@ function noMachineId(why: string): FleetError {
   return new FleetError('E_FLEETD_CONFIG', `unable to determine local machine ID: ${why}`);
 }
 
-/** The first IPv4 address of the interface with the default route, else of any that reaches others. */
+/** Returns the first IPv4 address of the interface with the default route, or else of any external interface. */
 export function localAddress(
   routes?: string,
   interfaces: ReturnType<typeof networkInterfaces> = networkInterfaces(),

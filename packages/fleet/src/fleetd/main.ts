@@ -1,4 +1,4 @@
-// The fleetd process: settings, sockets and signals.
+// The entry point of fleetd, which handles settings, sockets and signals.
 import type { Server } from 'node:http';
 import {
   dialMapFrom,
@@ -22,7 +22,7 @@ import { localAddress, readMachineId } from './machine.js';
 import { inheritedPlaces, serve } from './sockets.js';
 
 const owner = joinOwner(process.env, () => process.exit(1));
-/** Its own address, on a node that shares the network with its machine and with other nodes. */
+/** The node's own address, if it shares the network with its host and other nodes. */
 const home = homeFrom(process.env[dialVariable]);
 const dialMap = dialMapFrom(process.env[dialVariable]);
 let isVerbose = false;
@@ -78,7 +78,7 @@ function startOrExit(config: FleetdConfig): Fleetd {
   }
 }
 
-/** Sockets stay as they are when settings are read again: those of systemd come only once. */
+/** The sockets are kept across a reload, because systemd passes its sockets only once. */
 async function listen({ listen: places, reportsPort }: FleetdConfig): Promise<readonly Server[]> {
   const own = places.map((place) =>
     'host' in place ? { ...place, host: hostHere(place.host, home) } : place,
@@ -97,7 +97,7 @@ let reloading = Promise.resolve();
 let isStopping = false;
 
 async function stop(): Promise<void> {
-  // Who asks a second time does not want to wait for units.
+  // A second signal exits without waiting for the units.
   if (isStopping) process.exit(1);
   isStopping = true;
   await reloading;
@@ -109,7 +109,7 @@ async function stop(): Promise<void> {
   process.exit(0);
 }
 
-/** Units go on: the next parts take over what these have left. */
+/** Units keep running, and the new daemon adopts them from the old one. */
 async function reload(): Promise<void> {
   if (isStopping) return;
   try {

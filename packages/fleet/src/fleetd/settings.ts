@@ -1,4 +1,4 @@
-// The settings of fleetd as text, from its file and the environment. (fleet 1.0, fleetd/fleetd.go)
+// Reads fleetd's raw settings from its config file and the environment. (fleet 1.0, fleetd/fleetd.go)
 import { errorMessage, readLimitedSync, systemErrorCode } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
 
@@ -14,7 +14,7 @@ export const defaults = {
   etcd_certfile: '',
   etcd_cafile: '',
   etcd_key_prefix: '/_coreos.com/fleet/',
-  // fleet waits 1 s, which an election takes as well.
+  // fleet waits 1 s, but an etcd election alone can take that long.
   etcd_request_timeout: '5.0',
   engine_reconcile_interval: '2.0',
   public_ip: '',
@@ -26,7 +26,7 @@ export const defaults = {
   enable_grpc: 'false',
   disable_engine: 'false',
   disable_watches: 'false',
-  // Those from here on are ours.
+  // The remaining settings are Corral's extensions.
   machine_id_file: '/etc/machine-id',
   fence_file: '/run/fleet/fence',
   listen: '',
@@ -40,13 +40,13 @@ export type Key = keyof typeof defaults;
 
 export type Setting = {
   readonly text: string;
-  /** For messages: `agent_ttl of /etc/fleet/fleet.conf`, `FLEET_AGENT_TTL`. */
+  /** The setting's source for messages, such as `agent_ttl of /etc/fleet/fleet.conf` or `FLEET_AGENT_TTL`. */
   readonly from: string;
 };
 
 export type Settings = {
   readonly values: Readonly<Record<Key, Setting>>;
-  /** What was left out, and why. */
+  /** Messages that say which settings were ignored, and why. */
   readonly notices: readonly string[];
 };
 
@@ -54,7 +54,7 @@ const defaultFile = '/etc/fleet/fleet.conf';
 const fileBytesMax = 1024 * 1024;
 const unsupported = ['verify_units', 'authorized_keys_file'];
 
-/** The environment wins over the file. Throws FleetError E_FLEETD_CONFIG for a file that cannot be read. */
+/** The environment overrides the file. Throws FleetError E_FLEETD_CONFIG if the file cannot be read. */
 export function readSettings(file: string | undefined, environment: Environment): Settings {
   const path = file ?? defaultFile;
   const notices: string[] = [];
@@ -90,7 +90,7 @@ function readFile(path: string, mayBeAbsent: boolean): string {
   }
 }
 
-/** `key=value` lines before the first section; `#` and `;` begin comments. */
+/** Parses the `key=value` lines before the first section. `#` and `;` start comment lines. */
 function parseFile(text: string): readonly (readonly [string, string])[] {
   const lines = text.split('\n').map((line) => line.trim());
   const section = lines.findIndex((line) => line.startsWith('['));

@@ -1,5 +1,5 @@
-// Where clients find fleetd: sockets that systemd hands over, and those that a setting names, for nodes
-// without systemd.
+// The sockets on which fleetd serves its clients. These are passed by systemd or, on nodes without
+// systemd, named in a setting.
 import { mkdirSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { RequestListener, Server } from 'node:http';
@@ -15,14 +15,14 @@ export type Place =
   | { readonly path: string }
   | { readonly host: string; readonly port: number };
 
-/** Those that are meant for this process. (sd_listen_fds(3)) */
+/** Returns the sockets that systemd passed to this process. (sd_listen_fds(3)) */
 export function inheritedPlaces(environment: Environment, pid: number): readonly Place[] {
   if (environment['LISTEN_PID'] !== String(pid)) return [];
   const count = Number(environment['LISTEN_FDS'] ?? 0);
   return Array.from({ length: Number.isInteger(count) ? count : 0 }, (_, i) => ({ fd: 3 + i }));
 }
 
-/** `unix:///run/fleet.sock` or `http://127.0.0.1:49153`; undefined for anything else. */
+/** Parses `unix:///run/fleet.sock` or `http://127.0.0.1:49153`. Returns undefined for anything else. */
 export function readPlace(text: string): Place | undefined {
   const path = /^unix:\/\/(\/.+)$/.exec(text)?.[1];
   if (path !== undefined) return { path };
@@ -31,7 +31,7 @@ export function readPlace(text: string): Place | undefined {
   return { host: unbracketed(host), port: Number(port) };
 }
 
-/** Answers at all places. Rejects with FleetError E_FLEETD_CONFIG when one is taken. */
+/** Listens on all addresses. Rejects with FleetError E_FLEETD_CONFIG if one is in use. */
 export async function serve(
   handler: RequestListener,
   places: readonly Place[],
@@ -52,11 +52,12 @@ async function listen(handler: RequestListener, place: Place): Promise<Server> {
     if ('path' in place) await clear(place.path);
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
-      // As CoreOS's fleet.socket: who may enter the folder may ask.
+      // As with CoreOS's fleet.socket, anyone who can enter the directory may connect.
       server.listen({ ...place, readableAll: true, writableAll: true }, resolve);
     });
     const address = server.address();
-    // No page reaches a path, whose address is a text, or null where it is inherited.
+    // Web pages cannot reach a Unix socket, so only TCP needs the guard. A Unix socket's address is
+    // a string, or null if it was inherited.
     const isPort = address !== null && typeof address === 'object';
     return server.on('request', isPort ? guarded(handler) : handler);
   } catch (error) {
@@ -66,7 +67,7 @@ async function listen(handler: RequestListener, place: Place): Promise<Server> {
   }
 }
 
-/** A daemon that was killed leaves its socket, and nobody can listen there. */
+/** A killed daemon leaves its socket file behind, which prevents listening on that path. */
 async function clear(path: string): Promise<void> {
   mkdirSync(dirname(path), { recursive: true });
   const isUsed = await new Promise<boolean>((resolve) => {

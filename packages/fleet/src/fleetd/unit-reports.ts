@@ -1,5 +1,5 @@
-// Status and log of units in words: those of this machine from systemd, others from the fleetd that they run
-// with.
+// Provides the status and log of units as text. Local units are queried through systemd, and others
+// through the fleetd on their machine.
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import type { Clock, DialMap } from '@corral/kit';
@@ -9,17 +9,17 @@ import { ApiRequests } from '../api/requests.js';
 
 export type MachineReportsOptions = {
   readonly machineId: string;
-  /** The address of another machine; undefined for one that is gone. */
+  /** Returns another machine's address, or undefined if that machine is gone. */
   readonly addressOf: (machineId: string) => string | undefined;
-  /** Where all machines give reports to each other; 0 for nowhere. */
+  /** The port on which all machines serve reports to each other. 0 disables this. */
   readonly port: number;
   readonly dialMap: DialMap;
   readonly clock: Clock;
 };
 
-/** A machine that is cut off answers nothing at all. */
+/** Needed because a partitioned machine does not respond at all. */
 const answerMs = 5_000;
-/** The exit code for a program that there is not, from execFile and from a shell. */
+/** The exit code for a missing program, from both execFile and a shell. */
 const noProgram = 127;
 
 export class MachineReports implements UnitReports {
@@ -45,7 +45,7 @@ export class MachineReports implements UnitReports {
     return this.#ask(at, `log?lines=${lines}&follow=${follow}`, signal);
   }
 
-  /** Undefined where no fleetd gives reports: fleet's own does not. */
+  /** Returns undefined if the machine serves no reports, as is the case with the original fleetd. */
   async #ask(
     { unit, machineId }: UnitPlace,
     what: string,
@@ -79,7 +79,7 @@ export class MachineReports implements UnitReports {
   }
 }
 
-/** Undefined where there is no journalctl. */
+/** Returns undefined if journalctl is not installed. */
 async function readJournal(
   unit: string,
   { lines, follow, signal }: LogOptions,

@@ -1,25 +1,26 @@
-// Decides who may ask over the network. Any page that a browser shows can send requests to this machine, also under a name of
-// its own that it lets mean this machine. Programs send no origin, and ask by an address or a name of the machine.
+// Protects the TCP API from web pages. Any page in a browser can send requests to this machine,
+// even under its own domain through DNS rebinding. Legitimate programs send no Origin header, and
+// use one of the machine's addresses or names.
 import { readFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
 import { hostname, networkInterfaces } from 'node:os';
 import { refusalOfVisit } from '@corral/kit';
 import { refusal } from '../api/resource.js';
 
-/** Files and facts of this machine that tell its names. */
+/** The files and system information from which this machine's names are derived. */
 export type NameSources = {
   readonly hostname: string;
   readonly addresses: readonly string[];
-  /** hosts(5) */
+  /** The contents of hosts(5). */
   readonly hosts: string;
-  /** resolv.conf(5) */
+  /** The contents of resolv.conf(5). */
   readonly resolver: string;
 };
 
-/** Refuses pages of other origins, and hosts that are not this machine. */
+/** Rejects cross-origin requests, and requests whose Host is not this machine. */
 export function guarded(handler: RequestListener, sources = sourcesHere): RequestListener {
   return (request, response) => {
-    // Browsers always name the host; old programs may not.
+    // Browsers always send a Host header, but old programs may not.
     const { host = 'localhost', origin } = request.headers;
     const name = host.replace(/:\d+$/, '').toLowerCase();
     const why = refusalOfVisit({ host, origin }, isOwnName(name, sources) ? [name] : [], cureOf);
@@ -36,7 +37,8 @@ const cureOf = (name: string): string =>
   `use its IP address, or add the name ${name} for that address to its /etc/hosts`;
 
 function isOwnName(name: string, sources: () => NameSources): boolean {
-  // Nobody outside can let these mean anything: no such domains are sold. The second are those of nodes.
+  // An outsider cannot control these names, because no such domains can be registered. Nodes use
+  // the .corral names.
   if (!name.includes('.') || name.endsWith('.corral')) return true;
   const { hostname, addresses, hosts, resolver } = sources();
   const own = hostname.toLowerCase();

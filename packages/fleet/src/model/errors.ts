@@ -1,16 +1,16 @@
-// What can go wrong in this package. Messages that fleet's clients know keep its words.
+// The errors of this package. Messages that fleet's clients recognize keep fleet's wording.
 import { CodedError } from '@corral/kit';
 
 export type FleetErrorCode =
-  /** A text that is no unit file; `details.line` says where. */
+  /** The text is not a valid unit file. `details.line` gives the line. */
   | 'E_UNIT_TEXT'
-  /** A unit that must not be stored or started; the message says why. */
+  /** The unit must not be stored or started. The message gives the reason. */
   | 'E_UNIT_REFUSED'
-  /** fleetd cannot start with its settings on this machine; the message names the one to change. */
+  /** fleetd cannot start with its settings on this machine. The message names the setting to change. */
   | 'E_FLEETD_CONFIG'
-  /** fleetd cannot be reached, or does not do what it was asked for. */
+  /** fleetd is unreachable, or did not carry out the request. */
   | 'E_FLEET_API'
-  /** A command line of fleetctl that means nothing. */
+  /** The fleetctl command line is invalid. */
   | 'E_FLEETCTL_USAGE';
 
 export class FleetError extends CodedError<FleetErrorCode> {}

@@ -1,13 +1,13 @@
-// Conclusions from a store that does not answer. Without a majority of its members nobody can take units from
-// their machines, so they may go on; engines then give all machines a new time to live to come back.
+// Detects a store outage. Without a quorum, no engine can move units off their machines, so the
+// units may keep running. Afterward, engines give all machines a new TTL to reconnect.
 
-/** Of a member that is asked directly. A silent one may serve others. */
+/** The result of probing a member directly. A silent member may still be serving other machines. */
 export type MemberAnswer = 'has a leader' | 'has no leader' | 'refused' | 'silent';
 
-/** Answers in a row that prove an outage: the times of the first and of the last. */
+/** The times of the first and the latest of the consecutive probes that prove an outage. */
 export type Outage = { readonly sinceMs: number; readonly seenMs: number };
 
-/** One answer for each member of the store. Undefined while they prove nothing. */
+/** Takes one probe result per store member. Returns undefined if they do not prove an outage. */
 export function noteAnswers(
   before: Outage | undefined,
   answers: readonly MemberAnswer[],
@@ -18,7 +18,7 @@ export function noteAnswers(
   return isProof ? { sinceMs: before?.sinceMs ?? nowMs, seenMs: nowMs } : undefined;
 }
 
-/** Whether it can have cost living machines their keys, so that engines wait for them. */
+/** Whether the outage may have expired the keys of live machines, in which case engines wait for them. */
 export function isLong(outageMs: number, agentTtlMs: number): boolean {
   return outageMs >= agentTtlMs / 2;
 }

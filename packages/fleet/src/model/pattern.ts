@@ -1,11 +1,11 @@
-// Patterns of unit names, as Go's path.Match reads them: `*`, `?`, `[a-z]`, `[^a]` and `\`. Names have
-// no slash, so the rule for slashes is not needed.
+// Unit name patterns in the syntax of Go's path.Match: `*`, `?`, `[a-z]`, `[^a]` and `\`. Names
+// contain no slashes, so the rule for slashes is not needed.
 
 export type Pattern = {
   readonly text: string;
-  /** The characters that every match begins with. */
+  /** The literal prefix of every match. */
   readonly prefix: string;
-  /** Without wildcards: only `prefix` itself matches. */
+  /** True if there are no wildcards, so that only `prefix` itself matches. */
   readonly isLiteral: boolean;
   matches(name: string): boolean;
 };
@@ -19,7 +19,7 @@ const token = new RegExp(
 );
 const range = new RegExp(`(${member})(?:-(${member}))?`, 'gu');
 
-/** Undefined when the pattern is malformed. */
+/** Returns undefined if the pattern is malformed. */
 export function parsePattern(text: string): Pattern | undefined {
   const steps: Step[] = [];
   let prefix = '';
@@ -49,7 +49,10 @@ function inSet(set: string, isNegated: boolean): Step {
     ranges.some(([from = '', to = '']) => from <= character && character <= to) !== isNegated;
 }
 
-/** Only the last `*` ever has to take more, so the time grows with pattern times name at most. */
+/**
+ * Only the last `*` ever needs to backtrack, so the time is at most proportional to pattern length
+ * times name length.
+ */
 function matches(steps: readonly Step[], name: string): boolean {
   let at = 0;
   let step = 0;

@@ -1,30 +1,31 @@
-// What the [X-Fleet] section of a unit asks of the machine that it runs on. Reading is lenient, as
-// fleet's is, since others may have stored the unit: what means nothing is left out and told in
-// `mistakes`, for which validation refuses new units.
+// Parses the [X-Fleet] section, which states a unit's requirements for its machine. Parsing is
+// lenient like fleet's, because other clients may have stored the unit. Invalid entries are skipped
+// and listed in `mistakes`, and validation rejects new units that have any.
 import { parsePattern } from './pattern.js';
 import type { Pattern } from './pattern.js';
 import { splitUnitName, unitNameProblem } from './unit-name.js';
 import type { UnitOption } from './unit-text.js';
 
 export type Requirements = {
-  /** The whole id of a machine or its first 8 characters. */
+  /** A machine's full ID or its first 8 characters. */
   readonly machineId: string | undefined;
-  /** Units that have to be on the same machine (`MachineOf=`). */
+  /** Units that must be on the same machine (`MachineOf=`). */
   readonly peers: readonly string[];
-  /** For each key the values of which the machine must have one. */
+  /** For each key, the allowed values, of which the machine must have one. */
   readonly metadata: ReadonlyMap<string, ReadonlySet<string>>;
   /** Units that must not be on the same machine. */
   readonly conflicts: readonly Pattern[];
-  /** Units that have to leave the machine where this one is placed. */
+  /** Units that must leave the machine on which this one is placed. */
   readonly replaces: readonly Pattern[];
-  /** Runs on every machine that fits. */
+  /** Whether the unit runs on every eligible machine. */
   readonly isGlobal: boolean;
+  /** Messages about the invalid entries. */
   readonly mistakes: readonly string[];
 };
 
 type Meaning = 'machineId' | 'peers' | 'metadata' | 'conflicts' | 'replaces' | 'isGlobal';
 
-/** Old names come first, as fleet reads them first where both are given. */
+/** The order follows fleet, which reads the old names first if both are given. */
 const meanings: ReadonlyMap<string, Meaning> = new Map([
   ['X-ConditionMachineOf', 'peers'],
   ['MachineOf', 'peers'],
@@ -39,7 +40,7 @@ const meanings: ReadonlyMap<string, Meaning> = new Map([
   ['X-ConditionMachineBootID', 'machineId'],
 ]);
 
-/** The requirements of the unit `name`, whose specifiers they may have. */
+/** Reads the requirements of the unit `name`, expanding the specifiers that refer to that name. */
 export function readRequirements(name: string, options: readonly UnitOption[]): Requirements {
   const mistakes: string[] = [];
   const items = (wanted: Meaning): readonly Item[] =>
@@ -64,7 +65,7 @@ export function readRequirements(name: string, options: readonly UnitOption[]): 
   };
 }
 
-/** Options of [X-Fleet] that fleet does not know, each once. */
+/** Returns the distinct [X-Fleet] options that fleet does not know. */
 export function unknownRequirements(options: readonly UnitOption[]): readonly string[] {
   const names = options.filter(({ section }) => section === 'X-Fleet').map(({ name }) => name);
   return [...new Set(names)].filter((name) => !meanings.has(name));
@@ -72,7 +73,10 @@ export function unknownRequirements(options: readonly UnitOption[]): readonly st
 
 type Item = { readonly option: string; readonly text: string };
 
-/** The items of all lines of an option: several in quotes, or one, or names with blanks between. */
+/**
+ * Returns the items from all lines of an option. A line holds several quoted items, a single item,
+ * or space-separated names.
+ */
 function itemsOf(
   option: string,
   from: {
@@ -94,13 +98,13 @@ function itemsOf(
     });
 }
 
-/** `"a=b" "c=d"`: blanks between quotes separate, the quotes go. */
+/** Splits `"a=b" "c=d"` at the spaces outside quotes, and removes the quotes. */
 function quoted(value: string): readonly string[] {
   const items = value.match(/(?:"[^"]*"|[^\s"])+/g) ?? [];
   return items.map((item) => item.replaceAll('"', ''));
 }
 
-/** Specifiers of the name. A template has no instance yet, so `%i` stays in it. */
+/** Expands the unit name specifiers. `%i` is kept in a template, which has no instance yet. */
 function expand(text: string, name: string): string {
   const { full, stem, prefix, instance } = splitUnitName(name);
   const values: Readonly<Record<string, string>> = {

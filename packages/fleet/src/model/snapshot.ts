@@ -1,93 +1,94 @@
-// The cluster as the registry describes it, in sorted order. Engine, agents, API and clients work on
-// these values; only registry/ knows how they are stored.
+// The cluster state as described by the registry, in sorted order. The engine, agents, API and
+// clients work on these values, and only registry/ knows how they are stored.
 import type { Requirements } from './requirements.js';
 import type { UnitFile } from './unit-text.js';
 
-/** Stored only, assigned to a machine, or started there as well. */
+/** A unit is only stored (`inactive`), assigned to a machine (`loaded`), or also started there (`launched`). */
 export const targetStates = ['inactive', 'loaded', 'launched'] as const;
 export type TargetState = (typeof targetStates)[number];
 
 export type Machine = {
   readonly id: string;
   readonly publicIp: string;
-  /** What the machine says of itself, changed by what users have set since. */
+  /** The metadata that the machine reports, with the changes that users have made since. */
   readonly metadata: ReadonlyMap<string, string>;
-  /** Its engine never leads. */
+  /** If set, the machine's engine never becomes the leader. */
   readonly isEngineDisabled: boolean;
   readonly version: string;
 };
 
-/** A user's wish that a launched unit starts again. */
+/** A user's request to start a launched unit again. */
 export type StartRequest = {
-  /** Higher for a later request. */
+  /** Increases with each request. */
   readonly generation: number;
-  /** `start` leaves a unit alone that runs. */
+  /** `start` has no effect on a running unit. */
   readonly command: 'start' | 'restart';
 };
 
-/** A unit that users have submitted. */
+/** A unit that a user has submitted. */
 export type Job = {
   readonly name: string;
   readonly file: UnitFile;
   readonly requirements: Requirements;
   readonly targetState: TargetState;
-  /** Id of the machine that it is placed on. Global units have none. */
+  /** The ID of the machine on which the unit is placed. Global units have none. */
   readonly target: string | undefined;
-  /** Id of the machine that has started it. */
+  /** The ID of the machine that has started the unit. */
   readonly launchedOn: string | undefined;
   readonly startRequest: StartRequest | undefined;
-  /** What its last start is about. */
+  /** The run that the unit's last start belongs to. */
   readonly run?: Run;
 };
 
-/** One piece of work for a unit that ends by itself. It is done once, on whichever machine. */
+/** One execution of a unit that exits by itself. It is completed only once, on any machine. */
 export type Run = {
-  /** Another one after each change of the target state. */
+  /** Changes whenever the target state changes. */
   readonly id: string;
   readonly isCompleted: boolean;
 };
 
-/** What one machine says of one unit, in systemd's words. */
+/** The systemd state of one unit, as reported by one machine. */
 export type UnitState = {
   readonly unit: string;
   readonly machineId: string;
   readonly loadState: string;
   readonly activeState: string;
   readonly subState: string;
-  /** Of the text that runs; empty when the machine does not say. */
+  /** The hash of the running unit's text. Empty if the machine does not report it. */
   readonly hash: string;
-  /** Of the last start request that the machine has fulfilled. */
+  /** The generation of the last start request that the machine has fulfilled. */
   readonly generation?: number | undefined;
 };
 
-/** The machine whose engine places units. */
+/** The engine lease, which names the machine whose engine places units. */
 export type Lease = {
   readonly machineId: string;
   readonly version: number;
   readonly ttlMs: number;
-  /** Of the store, for compare and swap. */
+  /** The store's index of the lease, for compare-and-swap. */
   readonly index: number;
 };
 
-/** What decisions are made from. */
+/** The part of the cluster state on which scheduling decisions are based. */
 export type Assignments = {
-  /** By id. */
+  /** Keyed by machine ID. */
   readonly machines: ReadonlyMap<string, Machine>;
-  /** By name. */
+  /** Keyed by unit name. */
   readonly jobs: ReadonlyMap<string, Job>;
-  /** Of the store: later changes have higher ones. */
+  /** The store's index at the time of the read. Later changes have a higher index. */
   readonly index: number;
 };
 
 export type Snapshot = Assignments & {
-  /** By unit, then by machine. Those of a destroyed unit stay for a moment. */
+  /** Keyed by unit name, then by machine ID. The states of a destroyed unit linger briefly. */
   readonly states: ReadonlyMap<string, ReadonlyMap<string, UnitState>>;
   readonly lease: Lease | undefined;
 };
 
 /**
- * How far a unit has come. `launched` says that its start was asked for; whether it runs is in its
- * UnitState. A global unit has no state as a whole, and counts as inactive.
+ * Returns how far a unit has progressed toward its target state. `launched` only means that a start
+ * was requested, and its `UnitState` tells whether it is running. A global unit has no overall
+ * state, and counts as inactive.
  */
 export function currentState(snapshot: Snapshot, { name, target, launchedOn }: Job): TargetState {
   const isReported = snapshot.states.get(name)?.has(target ?? '') === true;

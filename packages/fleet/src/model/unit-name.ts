@@ -1,5 +1,4 @@
-// Names of units: which are valid, and the parts of one. The messages are those of fleet's API.
-// (systemd.unit(5))
+// Validates and splits unit names. The messages are those of fleet's API. (systemd.unit(5))
 
 const types = [
   'automount',
@@ -20,19 +19,19 @@ const templateTypes = ['path', 'service', 'socket', 'target', 'timer'];
 const nameLengthMax = 256;
 
 export type UnitName = {
-  /** The whole name: `web@1.service`. */
+  /** The full name, such as `web@1.service`. */
   readonly full: string;
-  /** Without the type: `web@1`. */
+  /** The name without its type, such as `web@1`. */
   readonly stem: string;
-  /** Before the first `@`: `web`. */
+  /** The part before the first `@`, such as `web`. */
   readonly prefix: string;
-  /** Empty for a template, undefined for a unit that is neither template nor instance. */
+  /** Empty for a template, and undefined for a unit that is neither a template nor an instance. */
   readonly instance: string | undefined;
-  /** The template of an instance, and a template's own name: `web@.service`. */
+  /** The template's name, such as `web@.service`, for both an instance and the template itself. */
   readonly template: string | undefined;
 };
 
-/** Why `name` cannot be a unit's name; undefined when it can. */
+/** Returns the reason why `name` is not a valid unit name, or undefined if it is valid. */
 export function unitNameProblem(name: string): string | undefined {
   if (name === '') return 'unit name cannot be empty';
   if (name.length > nameLengthMax) return `unit name exceeds maximum length (${nameLengthMax})`;
@@ -51,13 +50,13 @@ export function unitNameProblem(name: string): string | undefined {
   return name.startsWith('@') ? 'unit name cannot start in "@"' : undefined;
 }
 
-/** `web` is short for `web.service`. */
+/** Completes a name such as `web` to `web.service`. */
 export function withUnitType(name: string): string {
   const [, type = ''] = /\.([^.]*)$/.exec(name) ?? [];
   return types.includes(type) ? name : `${name}.service`;
 }
 
-/** The parts of a valid name. */
+/** The name must be valid. */
 export function splitUnitName(full: string): UnitName {
   const dot = full.lastIndexOf('.');
   const stem = full.slice(0, dot);

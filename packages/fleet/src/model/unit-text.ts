@@ -1,6 +1,6 @@
-// Unit files as fleet reads, writes and compares them. fleet keeps a continued line as it stands, with
-// its backslash, and drops comments; systemd reads the result. So this is not the parser of
-// @corral/units, and the hash of a unit depends on it.
+// Parses, serializes and hashes unit files as fleet does. fleet keeps continued lines verbatim,
+// with their backslashes, and drops comments, and systemd then reads the result. The hash of a unit
+// depends on these rules, so the parser of @corral/units cannot be used.
 import { createHash } from 'node:crypto';
 import { FleetError } from './errors.js';
 
@@ -12,18 +12,18 @@ export type UnitOption = {
 
 export type UnitFile = {
   readonly options: readonly UnitOption[];
-  /** The normal form. */
+  /** The normalized text. */
   readonly text: string;
-  /** SHA-1 of the normal form, 40 hex digits. */
+  /** The SHA-1 of the normalized text, as 40 hex digits. */
   readonly hash: string;
 };
 
-/** fleet refuses longer lines since old versions of systemd cut them. */
+/** fleet rejects longer lines, because old versions of systemd truncate them. */
 const lineBytesMax = 2048;
 
 /**
- * The options of a unit file, in order. Text before the first section is ignored.
- * Throws FleetError E_UNIT_TEXT.
+ * Returns the options of a unit file, in order. Ignores text before the first section. Throws
+ * FleetError E_UNIT_TEXT.
  */
 export function parseUnitText(
   text: string,
@@ -57,8 +57,8 @@ export function parseUnitText(
 }
 
 /**
- * The normal form of options with its hash: what the registry keeps, and what is compared. Blanks around
- * names and values go, as they do when the text is read.
+ * Builds the normalized text and hash that the registry stores and compares. Whitespace around
+ * names and values is trimmed, as it is when the text is parsed.
  */
 export function unitFile(given: readonly UnitOption[]): UnitFile {
   const options = given.map(({ section, name, value }) => ({
@@ -85,7 +85,7 @@ function sectionName(line: string, at: number): string {
   throw broken(at, `found garbage after section name ${name}: ${JSON.stringify(garbage)}`);
 }
 
-/** A value with the lines that it goes on in; a blank line ends it. */
+/** Reads a value together with its continuation lines. A blank line ends it. */
 function continued(
   first: string,
   lines: readonly string[],
@@ -103,7 +103,10 @@ function continued(
   return { text: normalValue(text), linesMore };
 }
 
-/** The end of line behind a last backslash stays: without it, the next option would continue this one. */
+/**
+ * Keeps the newline after a final backslash. Without it, the next option would become a
+ * continuation of this one.
+ */
 function normalValue(text: string): string {
   const trimmed = text.trim();
   const isOpen = trimmed.endsWith('\\') && text.includes('\n', text.trimEnd().length);

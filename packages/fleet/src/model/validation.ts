@@ -1,4 +1,4 @@
-// Whether a unit may be stored. The messages are those of fleet's API where it has one.
+// Validates a unit before it is stored. Uses the messages of fleet's API where it has them.
 import { errorMessage } from '@corral/kit';
 import { readRequirements } from './requirements.js';
 import type { Requirements } from './requirements.js';
@@ -6,8 +6,8 @@ import { parseUnitText, unitFile } from './unit-text.js';
 import type { UnitOption } from './unit-text.js';
 
 /**
- * Why a unit with a valid name and these options must not be stored, in one sentence; undefined when it
- * may. fleet checks new units only; replaced ones need it as well.
+ * Returns a one-sentence reason why a unit with these options must not be stored, or undefined if
+ * it may. `name` must be valid. fleet validates only new units, but replaced ones need it too.
  */
 export function unitProblem(name: string, options: readonly UnitOption[]): string | undefined {
   const textProblem = problemOfText(options);
@@ -21,7 +21,10 @@ export function unitProblem(name: string, options: readonly UnitOption[]): strin
   );
 }
 
-/** An option that a unit file cannot hold would come out of the registry as another one. */
+/**
+ * Rejects an option that a unit file cannot represent, because it would be read back from the
+ * registry as a different one.
+ */
 function problemOfText(options: readonly UnitOption[]): string | undefined {
   const file = unitFile(options);
   const ends = file.options.find(({ value }) => value.endsWith('\\'));
@@ -39,7 +42,7 @@ function problemOfText(options: readonly UnitOption[]): string | undefined {
   }
 }
 
-/** Each peer is compared with each pattern, here and whenever the engine places the unit. */
+/** Limited because every peer is compared with every pattern, both here and whenever the engine places the unit. */
 const relationsMax = 1_000;
 
 function tooMany({ peers, conflicts, replaces }: Requirements): string | undefined {
@@ -48,7 +51,7 @@ function tooMany({ peers, conflicts, replaces }: Requirements): string | undefin
   return `[X-Fleet] MachineOf=, Conflicts= and Replaces= have ${count} entries, more than the limit of ${relationsMax}`;
 }
 
-/** A unit that has to be with another one and must not be. */
+/** Rejects a unit that requires a peer that it also conflicts with or replaces. */
 function unresolvable({ peers, conflicts, replaces }: Requirements): string | undefined {
   for (const peer of peers) {
     const conflict = conflicts.find((pattern) => pattern.matches(peer));
@@ -61,7 +64,7 @@ function unresolvable({ peers, conflicts, replaces }: Requirements): string | un
   return undefined;
 }
 
-/** fleet also refuses MachineID with Conflicts, which does no harm. */
+/** fleet also rejects MachineID with Conflicts, but that combination is harmless. */
 function excluded(requirements: Requirements): string | undefined {
   const has = {
     MachineID: requirements.machineId !== undefined,

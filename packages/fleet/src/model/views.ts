@@ -1,4 +1,5 @@
-// Units and machines as users see them, through the API or from the registry itself.
+// Units and machines as they are presented to users, whether through the API or directly from the
+// registry.
 import { readRequirements } from './requirements.js';
 import { currentState } from './snapshot.js';
 import type { Job, Machine, Snapshot, TargetState, UnitState } from './snapshot.js';
@@ -9,7 +10,7 @@ export type UnitView = {
   readonly file: UnitFile;
   readonly targetState: TargetState;
   readonly currentState: TargetState;
-  /** Id of the machine that it is placed on. */
+  /** The ID of the machine on which the unit is placed. */
   readonly machineId: string | undefined;
 };
 

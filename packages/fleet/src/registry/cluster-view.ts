@@ -1,5 +1,5 @@
-// The assignments as the store has them now, for all parts of a daemon. They are read again soon after a
-// change, and from time to time in case a watch hangs on a connection that is cut.
+// Keeps a current copy of the store's assignments for all components of a daemon. Rereads them
+// shortly after each change, and periodically in case a watch hangs on a broken connection.
 import { isEtcdError } from '@corral/etcd-client';
 import type { EtcdClient } from '@corral/etcd-client';
 import { Rounds, errorMessage } from '@corral/kit';
@@ -13,14 +13,17 @@ export type ClusterViewOptions = {
   readonly registry: Pick<Registry, 'assignments'>;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Without news. */
+  /** The interval between reads when no change is seen. */
   readonly rereadMs: number;
   readonly isWatching: boolean;
 };
 
-/** Changes that come together are read together. */
+/** Changes within this time are picked up by a single read. */
 const gatherMs = 50;
-/** Each reading takes all units. With a thousand of them that come one by one, machines would do nothing else. */
+/**
+ * Pause for this multiple of a read's duration, up to a second. Each read fetches all units, so a
+ * thousand units that arrive one by one would otherwise keep the machines busy reading.
+ */
 const rest = 9;
 
 export class ClusterView {
@@ -44,23 +47,23 @@ export class ClusterView {
     });
   }
 
-  /** Undefined before the first answer of the store. */
+  /** Undefined until the store has responded once. */
   get latest(): Assignments | undefined {
     return this.#latest;
   }
 
-  /** When the reading of the latest began: it has every change from before. */
+  /** When the read of `latest` started. It includes every change before that time. */
   get readAtMs(): number {
     return this.#readAtMs;
   }
 
-  /** Calls back after each reading, until the function that it returns is called. */
+  /** Calls `listener` after each read. Returns a function that unsubscribes. */
   onRead(listener: (cluster: Assignments) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Reads soon, as after an outage. */
+  /** Schedules a read, for example after an outage. */
   refresh(): void {
     this.#rounds.wake();
   }
@@ -97,12 +100,13 @@ export class ClusterView {
   }
 }
 
-/** etcd's code for an index whose history has been cleared. */
+/** etcd's error code for a watch index that is no longer in its history. */
 const historyCleared = 401;
 
 /**
- * Resolves at the first change of units or machines whose index is `fromIndex` or later, also a past one,
- * and when `signal` aborts. That a machine has started a unit is no news, since nobody decides from it.
+ * Resolves on the first change to units or machines at or after `fromIndex`, even a past one, or
+ * when `signal` aborts. Ignores a machine marking a unit as launched, because no decision depends
+ * on that.
  */
 async function nextChange(options: {
   readonly etcd: Pick<EtcdClient, 'watch'>;

@@ -1,5 +1,5 @@
-// Directories of the registry as parts of a snapshot. What cannot be read is left out and told; one bad
-// value takes no other with it.
+// Converts the registry's directories into the parts of a snapshot. An invalid value is skipped and
+// reported, and does not affect the others.
 import type { EtcdNode } from '@corral/etcd-client';
 import { readRequirements } from '../model/requirements.js';
 import type { Job, Machine, Run, StartRequest, UnitState } from '../model/snapshot.js';
@@ -7,10 +7,10 @@ import { unitNameProblem } from '../model/unit-name.js';
 import type { UnitFile } from '../model/unit-text.js';
 import { readJobHash, readMachine, readTargetState, readUnitState } from './forms.js';
 
-/** Is told of a key whose value means nothing. */
+/** Called for a key with an invalid value. */
 export type OnBadKey = (node: EtcdNode, why: string) => void;
 
-/** The last part of a key. */
+/** Returns the last segment of the node's key. */
 export function nameOf(node: EtcdNode): string {
   return node.key.slice(node.key.lastIndexOf('/') + 1);
 }
@@ -23,7 +23,7 @@ function inOrder(directory: EtcdNode | undefined): readonly EtcdNode[] {
   return [...(directory?.nodes ?? [])].sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-/** The machines that are there now, by id. */
+/** Returns the machines that are currently present, by ID. */
 export function readMachines(
   directory: EtcdNode | undefined,
   onBadKey: OnBadKey,
@@ -31,7 +31,8 @@ export function readMachines(
   const machines = new Map<string, Machine>();
   for (const entry of inOrder(directory)) {
     const node = child(entry, 'object');
-    // What users have set for a machine outlives its presence.
+    // Metadata set by users outlives the machine's presence, so the directory may exist without
+    // `object`.
     if (node === undefined) continue;
     const machine = readMachine(node.value ?? '');
     if (machine?.id !== nameOf(entry)) {
@@ -49,7 +50,7 @@ export function readMachines(
   return machines;
 }
 
-/** A job whose text has not been looked up yet. */
+/** A job whose unit file has not been looked up yet. */
 export type JobEntry = Omit<Job, 'file' | 'requirements'> & {
   readonly hash: string;
   readonly node: EtcdNode;
@@ -62,7 +63,7 @@ export function readJobEntries(
   return inOrder(directory).flatMap((entry) => {
     const name = nameOf(entry);
     const node = child(entry, 'object');
-    // A late heartbeat leaves the directory of a destroyed unit behind.
+    // A late heartbeat can leave behind the directory of a destroyed unit.
     if (node === undefined) return [];
     const hash = readJobHash(node.value ?? '');
     const problem = unitNameProblem(name);
@@ -98,7 +99,7 @@ function startRequest(node: EtcdNode | undefined): StartRequest | undefined {
   return { generation: node.modifiedIndex, command };
 }
 
-/** The jobs whose texts are in `files`, by name. What an earlier reading has found out is taken over. */
+/** Returns the jobs whose unit file is in `files`, by name. Reuses the requirements parsed in an earlier read. */
 export function withTexts(
   entries: readonly JobEntry[],
   known: {
@@ -122,7 +123,7 @@ export function withTexts(
   return jobs;
 }
 
-/** By unit, then by machine. */
+/** Returns the states by unit name, then by machine ID. */
 export function readStates(
   directory: EtcdNode | undefined,
   onBadKey: OnBadKey,

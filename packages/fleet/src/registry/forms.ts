@@ -1,5 +1,5 @@
-// The values of the registry as fleet writes them, byte for byte: JSON in Go's manner. Reading accepts
-// missing and unknown fields, and gives undefined for what is none of them.
+// Encodes the registry's values byte for byte as fleet does, in Go's JSON style. Decoding tolerates
+// missing and unknown fields, and returns undefined for an invalid value.
 import { goJson } from '@corral/kit';
 import { targetStates } from '../model/snapshot.js';
 import type { Lease, Machine, TargetState, UnitState } from '../model/snapshot.js';
@@ -8,7 +8,7 @@ type Json = Readonly<Record<string, unknown>>;
 
 export function machineForm(machine: Machine): string {
   const { id, publicIp, metadata, isEngineDisabled, version } = machine;
-  // Written by hand since an object would put keys that are numbers first.
+  // Serialized by hand, because a JavaScript object would move numeric keys to the front.
   const pairs = [...metadata].sort(([a], [b]) => (a < b ? -1 : 1));
   const written = pairs.map(([key, value]) => `${goJson(key)}:${goJson(value)}`).join(',');
   const capabilities = goJson({ DISABLE_ENGINE: isEngineDisabled, GRPC: false });
@@ -34,7 +34,7 @@ export function readMachine(text: string): Machine | undefined {
   };
 }
 
-/** `generation` is ours; fleet leaves out what it does not know. */
+/** `generation` is Corral's extension. fleet ignores unknown fields. */
 export function unitStateForm(state: UnitState): string {
   const { loadState, activeState, subState, machineId, hash, generation } = state;
   const machineState = {
@@ -64,12 +64,12 @@ export function readUnitState(
   };
 }
 
-/** The hash is an array of bytes here, and hexadecimal everywhere else. */
+/** The hash is stored as an array of bytes here, although it is hexadecimal everywhere else. */
 export function jobForm(name: string, hash: string): string {
   return goJson({ Name: name, UnitHash: [...Buffer.from(hash, 'hex')] });
 }
 
-/** The hash of a job's text, in hexadecimal. */
+/** Returns the hash of the job's unit file in hexadecimal. */
 export function readJobHash(text: string): string | undefined {
   const bytes = object(text)?.['UnitHash'];
   if (!Array.isArray(bytes) || bytes.length !== 20) return undefined;
@@ -91,7 +91,7 @@ export function leaseForm(lease: Pick<Lease, 'machineId' | 'version'>): string {
   return goJson({ MachineID: lease.machineId, Version: lease.version });
 }
 
-/** Old engines wrote their machine's id alone. */
+/** Old engines stored only their machine ID. */
 export function readLease(text: string): Pick<Lease, 'machineId' | 'version'> {
   const json = object(text);
   if (json === undefined) return { machineId: text, version: 0 };
@@ -102,7 +102,7 @@ export function readLease(text: string): Pick<Lease, 'machineId' | 'version'> {
   };
 }
 
-/** An unknown one counts as inactive, so that a unit with it can still be changed and destroyed. */
+/** An unknown state counts as inactive, so that such a unit can still be changed and destroyed. */
 export function readTargetState(text: string | undefined): TargetState {
   return targetStates.find((state) => state === text) ?? 'inactive';
 }

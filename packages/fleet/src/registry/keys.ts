@@ -1,4 +1,5 @@
-// The keys below the registry's prefix. A condition that does not hold is an answer here, not an error.
+// Reads and writes the keys under the registry's prefix. An unmet condition is reported as a
+// result, not thrown as an error.
 import { isEtcdError, isUnmetCondition } from '@corral/etcd-client';
 import type {
   DeleteOptions,
@@ -8,22 +9,22 @@ import type {
   SetOptions,
 } from '@corral/etcd-client';
 
-/** Parts of a key below the prefix: `['job', 'web.service', 'object']`. */
+/** The segments of a key under the prefix, such as `['job', 'web.service', 'object']`. */
 export type KeyParts = readonly string[];
 
 export type Found = {
   readonly node: EtcdNode | undefined;
-  /** The store's index at the time; a watch from the next one on misses nothing. */
+  /** The store's index at the time of the read. A watch from the next index misses nothing. */
   readonly index: number;
 };
 
-/** etcd's code for a refresh that has a value. */
+/** etcd's error code for a refresh request that includes a value. */
 const valueOnRefresh = 211;
 
 export class RegistryKeys {
   readonly #keys: EtcdClient['keys'];
   readonly #prefix: string;
-  /** Undefined until the store was asked. */
+  /** Undefined until the store has been probed. */
   #refreshes: boolean | undefined;
 
   constructor(etcd: Pick<EtcdClient, 'keys'>, prefix: string) {
@@ -31,7 +32,7 @@ export class RegistryKeys {
     this.#prefix = prefix.replace(/\/*$/, '');
   }
 
-  /** With quorum, so that users see at once what they have written through another member. */
+  /** Uses a quorum read, so that users immediately see what they wrote through another member. */
   async read(parts: KeyParts, options: GetOptions = {}): Promise<Found> {
     try {
       const found = await this.#keys.get(this.#path(parts), { quorum: true, ...options });
@@ -41,7 +42,7 @@ export class RegistryKeys {
     }
   }
 
-  /** Undefined when the condition of the options does not hold. */
+  /** Returns undefined if the condition in the options is not met. */
   async write(
     parts: KeyParts,
     value: string,
@@ -56,7 +57,10 @@ export class RegistryKeys {
     }
   }
 
-  /** Writes a key that expires, or only its time when it has this value: then no watcher wakes. */
+  /**
+   * Writes a key with a TTL. If the key already has this value, only refreshes the TTL, which wakes
+   * no watchers.
+   */
   async keepAlive(parts: KeyParts, value: string, ttlMs: number): Promise<void> {
     if (await this.#canRefresh(parts, value, ttlMs)) {
       const options = { prevExist: true, refresh: true, ttl: wholeSeconds(ttlMs) };
@@ -71,8 +75,9 @@ export class RegistryKeys {
   }
 
   /**
-   * Stores older than etcd 2.3 take a refresh for a write of nothing. Newer ones refuse a refresh with a
-   * value, so the first one has its value and does no harm to either.
+   * Stores older than etcd 2.3 treat a refresh as writing an empty value, and newer ones reject a
+   * refresh that has a value. The first refresh therefore includes its value, which tells them
+   * apart and is harmless to both.
    */
   async #canRefresh(parts: KeyParts, value: string, ttlMs: number): Promise<boolean> {
     if (this.#refreshes !== undefined) return this.#refreshes;
@@ -87,7 +92,7 @@ export class RegistryKeys {
     return this.#refreshes;
   }
 
-  /** False when the key is missing, or the condition of the options does not hold. */
+  /** Returns false if the key is missing, or the condition in the options is not met. */
   async remove(parts: KeyParts, options: DeleteOptions = {}): Promise<boolean> {
     try {
       await this.#keys.delete(this.#path(parts), options);
@@ -103,7 +108,7 @@ export class RegistryKeys {
   }
 }
 
-/** Throws every error that is no condition. */
+/** Returns the store index of an unmet-condition error, and rethrows any other error. */
 function indexOfUnmet(error: unknown): number {
   if (isUnmetCondition(error)) return error.index;
   throw error;

@@ -1,4 +1,4 @@
-// The keys by which engines agree on the one that leads.
+// The registry keys through which the engines elect their leader.
 import type { EtcdClient } from '@corral/etcd-client';
 import type { Lease } from '../model/snapshot.js';
 import { leaseForm, readLease } from './forms.js';
@@ -22,8 +22,8 @@ export class LeaseKeys {
   }
 
   /**
-   * Takes the lease if it is as `previousIndex` says, or free without it, and gives its new index. Undefined when
-   * another engine was faster.
+   * Acquires the lease if its index is still `previousIndex`, or if it is free when that is
+   * undefined. Returns the new index, or undefined if another engine was faster.
    */
   async take(
     lease: Pick<Lease, 'machineId' | 'version' | 'ttlMs'>,
@@ -38,12 +38,15 @@ export class LeaseKeys {
     await this.#keys.remove(leaseParts, { prevIndex: index });
   }
 
-  /** Raises the version that engines need to `localVersion` if it is lower, and gives the one that holds. */
+  /**
+   * Raises the required engine version to `localVersion` if it is lower. Returns the version that
+   * is now in effect.
+   */
   async agreeOnVersion(own: number): Promise<number> {
     const { node } = await this.#keys.read(versionParts);
     const text = node?.value;
     const stored = Number(text ?? 0);
-    // Nobody can be newer than what is no number.
+    // A stored value that is not a number counts as an older version.
     if (Number.isInteger(stored) && stored >= own) return stored;
     const condition = text === undefined ? { prevExist: false } : { prevValue: text };
     const written = await this.#keys.write(versionParts, String(own), condition);

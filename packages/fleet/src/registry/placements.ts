@@ -1,5 +1,5 @@
-// What the leading engine writes: which machine has which unit. Comparisons keep two engines that both
-// think that they lead from undoing each other's work.
+// The leading engine's writes, which assign units to machines. They are conditional, so two engines
+// that both believe they are the leader cannot undo each other's work.
 import type { EtcdClient } from '@corral/etcd-client';
 import { RegistryKeys } from './keys.js';
 
@@ -10,13 +10,13 @@ export class Placements {
     this.#keys = new RegistryKeys(options.etcd, options.prefix);
   }
 
-  /** False when the unit has a machine already. */
+  /** Returns false if the unit is already placed on a machine. */
   async place(unit: string, machineId: string): Promise<boolean> {
     const parts = ['job', unit, 'target'];
     return (await this.#keys.write(parts, machineId, { prevExist: false })) !== undefined;
   }
 
-  /** False when the unit is not on this machine any more. */
+  /** Returns false if the unit is no longer on this machine. */
   remove(unit: string, machineId: string): Promise<boolean> {
     return this.#keys.remove(['job', unit, 'target'], { prevValue: machineId });
   }

@@ -1,5 +1,6 @@
-// What an agent writes to the registry: that its machine is there, what its units do, and which of them it
-// has started. It expires when the agent is gone, but for the work that a unit has completed.
+// An agent's writes to the registry, which record its machine's presence, its units' states and the
+// units that it has launched. All of these expire when the agent is gone, except the record of a
+// completed run.
 import type { EtcdClient } from '@corral/etcd-client';
 import type { Machine, UnitState } from '../model/snapshot.js';
 import { machineForm, readMachine, unitStateForm } from './forms.js';
@@ -10,7 +11,7 @@ export class Presence {
   readonly #keys: RegistryKeys;
   readonly #machineId: string;
   readonly #ttlMs: number;
-  /** What this object has written, by key. */
+  /** The values that this instance has written, by key. */
   readonly #written = new Map<string, string>();
 
   constructor(options: {
@@ -25,8 +26,8 @@ export class Presence {
   }
 
   /**
-   * Announces the machine. What an earlier agent of this machine has left is taken over. False while
-   * another machine has the same id, which cloned disks cause.
+   * Registers the machine, replacing an entry left by an earlier agent of this machine. Returns
+   * false while another machine has the same ID, as happens with cloned disks.
    */
   async announce(machine: Machine): Promise<boolean> {
     const parts = this.#machineParts();
@@ -49,14 +50,14 @@ export class Presence {
     await this.#keys.remove(this.#machineParts());
   }
 
-  /** fleet before 0.9 reads the first key; the last machine to write wins there. */
+  /** Also writes the legacy `state` key for fleet before 0.9, where the last machine to write wins. */
   async report(state: UnitState): Promise<void> {
     const form = unitStateForm(state);
     await this.#keep(['state', state.unit], form);
     await this.#keep(['states', state.unit, this.#machineId], form);
   }
 
-  /** The state of this machine alone; other machines may run the same global unit. */
+  /** Removes only this machine's state, because other machines may run the same global unit. */
   async forget(unit: string): Promise<void> {
     this.#written.delete(`state/${unit}`);
     this.#written.delete(`states/${unit}/${this.#machineId}`);
@@ -72,12 +73,12 @@ export class Presence {
     await this.#keys.remove(['job', unit, 'job-state'], { prevValue: this.#machineId });
   }
 
-  /** Outlives the machine: no other one repeats this run of the unit. */
+  /** This key does not expire, so that no other machine repeats this run of the unit. */
   async setCompleted(unit: string, run: string): Promise<void> {
     await this.#keys.write(['job', unit, 'completed'], run);
   }
 
-  /** Only the time to live changes while the value stays. */
+  /** Refreshes only the TTL if the value is unchanged. */
   async #keep(parts: KeyParts, value: string): Promise<void> {
     const key = parts.join('/');
     if (this.#written.get(key) === value) await this.#keys.keepAlive(parts, value, this.#ttlMs);

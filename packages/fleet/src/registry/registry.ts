@@ -1,5 +1,5 @@
-// The registry as users see it: the whole cluster at one time, and what they may change. Engines and
-// agents change the rest (placements.ts, presence.ts).
+// The registry as users see it, with snapshots of the whole cluster and the changes that users may
+// make. Engines and agents write the rest (placements.ts, presence.ts).
 import type { EtcdClient } from '@corral/etcd-client';
 import type { Logger } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
@@ -15,7 +15,7 @@ import { RegistryKeys } from './keys.js';
 import { LeaseKeys } from './lease-keys.js';
 import { UnitTexts } from './texts.js';
 
-/** fleet's own, where its clients look. */
+/** fleet's default prefix, where its clients look. */
 export const defaultKeyPrefix = '/_coreos.com/fleet/';
 
 export type RegistryOptions = {
@@ -30,15 +30,15 @@ export type NewUnit = {
   readonly targetState: TargetState;
 };
 
-/** Every method rejects with an error of the client when the store gives no answer. */
+/** Every method rejects with an etcd client error if the store does not respond. */
 export class Registry {
   readonly #keys: RegistryKeys;
   readonly #lease: LeaseKeys;
   readonly #texts: UnitTexts;
   readonly #logger: Logger;
-  /** As they were last read. */
+  /** The jobs from the last read. */
   #jobs: ReadonlyMap<string, Job> = new Map();
-  /** Changes of bad keys that the log knows. */
+  /** The modified index of each invalid key that has already been logged. */
   readonly #told = new Map<string, number>();
 
   constructor(options: RegistryOptions) {
@@ -49,7 +49,7 @@ export class Registry {
     this.#logger = options.logger;
   }
 
-  /** Machines and units, which is all that placing needs. */
+  /** Reads the machines and units, which is all that scheduling needs. */
   async assignments(): Promise<Assignments> {
     const [jobs, machines] = await Promise.all([
       this.#keys.read(['job'], { recursive: true }),
@@ -76,8 +76,8 @@ export class Registry {
   }
 
   /**
-   * Stores a unit, or gives one another text. Rejects with FleetError E_UNIT_REFUSED, whose message is for
-   * the user.
+   * Stores a new unit, or replaces the text of an existing one. Rejects with FleetError
+   * E_UNIT_REFUSED, whose message is meant for the user.
    */
   async createUnit({ name, options, targetState }: NewUnit): Promise<void> {
     refuse(
@@ -89,7 +89,7 @@ export class Registry {
     await this.#keys.write(['job', name, 'target-state'], targetState);
   }
 
-  /** False when there is no such unit. Rejects with FleetError E_UNIT_REFUSED for a template. */
+  /** Returns false if the unit does not exist. Rejects with FleetError E_UNIT_REFUSED for a template. */
   async setTargetState(name: string, targetState: TargetState): Promise<boolean> {
     refuse(templateProblem(name, targetState));
     if (!(await this.#isThere(name))) return false;
@@ -98,25 +98,30 @@ export class Registry {
   }
 
   /**
-   * Launches a unit, and one that is launched already a second time: `start` starts it if it does not run,
-   * `restart` in any case. The state that its machine reports then has the generation that this gives.
-   * Undefined when there is no such unit. Rejects with FleetError E_UNIT_REFUSED for a template.
+   * Launches a unit, even one that is already launched. `start` starts it only if it is not
+   * running, and `restart` always does. Returns the generation that the machine will then report in
+   * the unit's state, or undefined if the unit does not exist. Rejects with FleetError
+   * E_UNIT_REFUSED for a template.
    */
   async startUnit(name: string, command: StartRequest['command']): Promise<number | undefined> {
     refuse(templateProblem(name, 'launched'));
     if (!(await this.#isThere(name))) return undefined;
-    // First: an agent that saw the unit launched without it would start the unit twice.
+    // Write the request first. An agent that saw the unit launched without it would start the unit
+    // twice.
     const request = await this.#keys.write(['job', name, 'generation'], command);
     await this.#keys.write(['job', name, 'target-state'], 'launched');
     return request?.modifiedIndex;
   }
 
-  /** False when there is no such unit. Its text stays, since other units may have the same. */
+  /** Returns false if the unit does not exist. Its text is kept, because other units may share it. */
   async destroyUnit(name: string): Promise<boolean> {
     return isOnePart(name) && (await this.#keys.remove(['job', name], { recursive: true }));
   }
 
-  /** Changes what a machine says of itself, for as long as the registry lives; undefined removes a key. */
+  /**
+   * Overrides a machine's own metadata for as long as the registry exists. An undefined `value`
+   * removes the key.
+   */
   async setMachineMetadata(
     machineId: string,
     key: string,
@@ -136,7 +141,7 @@ export class Registry {
   };
 }
 
-/** Other names lead to keys that are no unit's. */
+/** Any other name would address a key that does not belong to a unit. */
 function isOnePart(name: string): boolean {
   return !/^\.{0,2}$|\//.test(name);
 }

@@ -1,4 +1,5 @@
-// The texts of units, which the registry keeps by hash and never changes. So each is read once.
+// Stores and caches the texts of units. The registry keys them by hash and never changes them, so
+// each is read only once.
 import type { EtcdNode } from '@corral/etcd-client';
 import { parseUnitText, unitFile } from '../model/unit-text.js';
 import type { UnitFile } from '../model/unit-text.js';
@@ -6,7 +7,7 @@ import { nameOf } from './directories.js';
 import { readText, textForm } from './forms.js';
 import type { RegistryKeys } from './keys.js';
 
-/** With more missing texts than this, one request for all of them is cheaper. */
+/** If more texts than this are missing, fetching all of them in one request is cheaper. */
 const singleReadsMax = 8;
 
 export class UnitTexts {
@@ -17,7 +18,10 @@ export class UnitTexts {
     this.#keys = keys;
   }
 
-  /** The texts of these hashes; missing and broken ones are left out. Others are forgotten. */
+  /**
+   * Returns the texts with these hashes, omitting missing and invalid ones. Evicts all other texts
+   * from the cache.
+   */
   async get(hashes: Iterable<string>): Promise<ReadonlyMap<string, UnitFile>> {
     const wanted = new Set(hashes);
     const missing = [...wanted].filter((hash) => !this.#known.has(hash));
@@ -44,7 +48,7 @@ export class UnitTexts {
   }
 }
 
-/** Others may have stored lines that are too long for new units. */
+/** Applies no line limit, because other clients may have stored lines that are too long for new units. */
 function readFile(node: EtcdNode): UnitFile | undefined {
   const text = readText(node.value ?? '');
   if (text === undefined) return undefined;

@@ -86,7 +86,7 @@ describe('an agent', () => {
     await machines.registry.setTargetState('a.service', 'loaded');
     await vi.waitFor(
       async () => {
-        // In small steps: the time in which it counts is short.
+        // Use small steps, because the grace period is short.
         await machines.clock.advance(10);
         expect(await states('a.service')).toEqual(['m1 loaded inactive']);
       },
@@ -260,7 +260,7 @@ describe('after a crash, the next agent', () => {
 });
 
 describe('without the store', () => {
-  /** A machine that has run a.service for some time. */
+  /** Starts a machine and lets it run a.service for a while. */
   async function startMachine(): Promise<TestMachine> {
     await machines.launch('a.service', { on: 'm1' });
     const machine = machines.start('m1');
@@ -321,7 +321,7 @@ describe('without the store', () => {
     await machines.unplace('a.service', 'm1');
     await machines.place('a.service', target);
 
-    // The machine is back before its agent can know where units are now.
+    // The heartbeat recovers before the agent can read the current placements.
     line.isCut = false;
     line.cutKeys = /\/job$/;
     await machines.pass(11_000, line);

@@ -8,7 +8,10 @@ import { StoreMembers } from '../../src/agent/store-members.js';
 
 type Stub = { readonly url: string; leader: () => number | undefined; stop(): Promise<void> };
 
-/** Says that it is the member, and answers with a status, or never, when it is asked for its leader. */
+/**
+ * Starts a stub member with this ID. Leader requests get the status from `leader`, or no response
+ * if that is undefined.
+ */
 async function serve(id: string): Promise<Stub> {
   const server = createServer((request, response) => {
     if (request.url === '/v2/stats/self') {

@@ -1,4 +1,4 @@
-// Every answer of fleet's API v1, over a real store.
+// The responses of fleet's API v1, against a real store.
 import { systemClock } from '@corral/kit';
 import type { Answer } from '@corral/kit/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

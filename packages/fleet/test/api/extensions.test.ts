@@ -1,4 +1,4 @@
-// What the API has beyond fleet's, with reports from machines as a daemon gives them.
+// The API's extensions to fleet's, with fake unit reports in place of a daemon's.
 import { once } from 'node:events';
 import { request } from 'node:http';
 import type { IncomingMessage } from 'node:http';

@@ -1,4 +1,4 @@
-// The API while etcd gives no answer.
+// The API while etcd is unavailable.
 import { ClientError, EtcdApiError, EtcdClient } from '@corral/etcd-client';
 import { ManualClock, RecordingLog, refusingUrl } from '@corral/kit/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

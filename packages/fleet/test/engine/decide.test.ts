@@ -16,7 +16,7 @@ const calm: DecisionOptions = {
 };
 const three = { m1: {}, m2: {}, m3: {} };
 
-/** Where units are after one round. */
+/** Returns the placements after one scheduling round. */
 function place(
   machines: Parameters<typeof clusterOf>[0],
   units: Readonly<Record<string, UnitPlan>>,
@@ -238,7 +238,7 @@ describe('units of a machine that is gone', () => {
       ...five,
       machines: new Map([...five.machines].filter(([id]) => ids.includes(id))),
     });
-    /** Sees these machines at these times, and decides at the last one. */
+    /** Observes the given machines at the given times, and decides at the last one. */
     const watch = (
       times: readonly (readonly [number, readonly string[]])[],
       more: Partial<DecisionOptions> = {},

@@ -1,4 +1,5 @@
-// What holds for every cluster, judged by plain rules that compare each unit with each other one.
+// Properties that hold for every cluster, checked against simple reference rules that compare all
+// pairs of units.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decide } from '../../src/engine/decide.js';
@@ -60,7 +61,7 @@ const excludes = (one: Job, other: Job): boolean =>
 const placedOn = ({ jobs }: Assignments, id: string): readonly Job[] =>
   [...jobs.values()].filter(({ target }) => target === id);
 
-/** Units that have to be on the same machine, directly or not. */
+/** Returns the units that must share the job's machine, directly or indirectly. */
 function needs(job: Job, { jobs }: Assignments): readonly Job[] {
   const found = new Set([job]);
   for (const { requirements } of found) {
@@ -72,7 +73,7 @@ function needs(job: Job, { jobs }: Assignments): readonly Job[] {
   return [...found];
 }
 
-/** Without `Replaces=` and templates. */
+/** Ignores `Replaces=` and templates. */
 function fits(job: Job, id: string, all: Assignments): boolean {
   const { machineId, metadata, peers } = job.requirements;
   const machine = all.machines.get(id);
@@ -100,7 +101,7 @@ it('no two units that exclude each other are on one machine, and only machines t
   );
 });
 
-/** A unit that would push away what its own peer needs. */
+/** A unit that would displace the unit that its own peer needs. */
 const needsWhatItReplaces = clusterOf(
   { m1: {} },
   {
@@ -110,7 +111,7 @@ const needsWhatItReplaces = clusterOf(
   },
 );
 
-/** A unit whose peer needs a global unit, which yields to the first. */
+/** A unit whose peer needs a global unit that conflicts with the first unit. */
 const needsWhatItExcludes = clusterOf(
   { m1: {} },
   {
@@ -139,7 +140,7 @@ it('every unit that fits somewhere has a machine after two rounds, and in the en
         .filter((job) => !isPushed(job))
         .flatMap((job) => [...after.machines.keys()].filter((id) => fits(job, id, after)));
       expect(fitting).toEqual([]);
-      // One that is replaced may replace another where it comes, and so on.
+      // A displaced unit may in turn displace another on its new machine.
       const settled = names.reduce(round, after);
       expect(round(settled)).toEqual(settled);
     }),
@@ -147,7 +148,10 @@ it('every unit that fits somewhere has a machine after two rounds, and in the en
   );
 });
 
-/** Two global units of which one yields to the other, once a third has gone; a newcomer excludes the one that yields. */
+/**
+ * Two global units, one of which yields to the other once a third unit is gone. A new unit
+ * conflicts with the one that yields.
+ */
 const yieldsToAnotherGlobal = clusterOf(
   { m2: {} },
   {

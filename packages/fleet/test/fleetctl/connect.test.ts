@@ -1,4 +1,4 @@
-// How fleetctl reaches fleetd, and what it says where it cannot.
+// Tests how fleetctl connects to fleetd, and its messages when it cannot.
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -23,7 +23,7 @@ beforeEach(async () => {
 });
 afterEach(() => world.close());
 
-/** Gives host and port. */
+/** Starts `server` on a loopback port and returns its host:port. */
 async function listen(server: Server): Promise<string> {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());

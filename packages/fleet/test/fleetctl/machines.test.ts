@@ -1,4 +1,4 @@
-// What leads to machines: status, journal and ssh.
+// Tests the commands that access machines: status, journal and ssh.
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { UnitReports } from '../../src/api/extensions.js';
@@ -14,7 +14,7 @@ const reports: UnitReports = {
 const ssh = 'ssh -o ConnectTimeout=10 -l core';
 let world: World;
 
-/** One cluster with two units for the tests of a block. */
+/** Shares one cluster with two units among the tests of a `describe` block. */
 function useUnits(more: Parameters<typeof World.start>[1] = {}): void {
   beforeAll(async () => {
     world = await World.start(client(), more);

@@ -1,4 +1,4 @@
-// Our fleetctl against answers of fleetctl 1.0, through both drivers.
+// Compares our fleetctl with the recorded output of fleetctl 1.0, using both drivers.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -23,7 +23,10 @@ const recorded = readFileSync(join(import.meta.dirname, 'recorded.txt'), 'utf8')
     };
   });
 
-/** Files are looked for where fleetctl runs. */
+/**
+ * Turns an argument that names a test unit file into its path, because fleetctl resolves files
+ * relative to its working directory.
+ */
 function inFolder(word: string): string {
   return /^(a|g|w@\d|z)(\.service)?$/.test(word) ? join(units, word) : word;
 }

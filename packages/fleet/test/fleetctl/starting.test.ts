@@ -1,4 +1,5 @@
-// start, stop and restart where fleetctl 1.0 gives up, does nothing or does not say why it waits.
+// Tests start, stop and restart in cases where fleetctl 1.0 gives up, does nothing, or waits
+// without saying why.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { World } from '../support/fleetctl-world.js';
 import { fastClock } from '../support/fleetctl.js';

@@ -1,4 +1,4 @@
-// Which text a unit gets: from the cluster, a file or a template.
+// Tests where a submitted unit's contents come from: the cluster, a local file or a template.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-// Whole clusters of daemons in this process, with a clock that only the test moves.
+// Clusters of in-process daemons, with a manual clock.
 import type { EtcdClientOptions } from '@corral/etcd-client';
 import { silentLogger } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
@@ -86,7 +86,7 @@ it('five machines share a hundred units, and then ask the store less than 20 tim
   const pass = async (seconds: number): Promise<void> => {
     for (let at = 0; at < seconds; at += 1) {
       await clock.advance(1_000);
-      // Answered after what the second has caused.
+      // These reads complete after the requests that this second has triggered.
       await client().keys.get('', { quorum: true });
       await client().keys.get('', { quorum: true });
     }

@@ -1,4 +1,4 @@
-// The built program, with a systemctl that only keeps what it is asked.
+// The built fleetd executable, with a fake systemctl that only records its arguments.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

@@ -12,7 +12,7 @@ import { inheritedPlaces, readPlace, serve } from '../../src/fleetd/sockets.js';
 import type { Place } from '../../src/fleetd/sockets.js';
 import { newFolder } from '../support/folder.js';
 
-/** As systemd starts it. */
+/** A server that inherits its socket, as if systemd had started it. */
 const heir = `
   import { inheritedPlaces, serve } from '${import.meta.dirname}/../../dist/fleetd/sockets.js';
   const environment = { LISTEN_FDS: '1', LISTEN_PID: String(process.pid) };

@@ -1,4 +1,4 @@
-// Two daemons, each with a systemctl and a journalctl that say what they were asked.
+// Two daemons, with a fake systemctl and journalctl that echo their arguments.
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ beforeEach(async () => {
   folder = newFolder();
   const scripts = {
     systemctl: 'echo "systemctl $*"; exit 3',
-    // With --follow it goes on until it is ended. Its pid is there before its first line is.
+    // With --follow, runs until it is killed. Writes its pid before its first line.
     journalctl: `case $* in *--follow) echo $$ >${folder}/pid;; esac
       echo "journalctl $*"; case $* in *--follow) exec sleep 60;; esac`,
   };
@@ -44,7 +44,7 @@ beforeEach(async () => {
 });
 afterEach(() => void vi.unstubAllEnvs());
 
-/** Another machine asks the one of the unit. */
+/** Returns the reports client of a second machine, which queries the unit's machine. */
 async function fromAfar(): Promise<MachineReports> {
   const { registry } = cluster;
   const served = { registry, clock: systemClock, logger: silentLogger, version: '1.0.0' };

@@ -1,4 +1,4 @@
-// The API on a port, as programs and as pages in a browser ask it.
+// The API on a TCP port, as requested by programs and by web pages.
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';

@@ -12,7 +12,7 @@ describe('answers of members', () => {
     [true, ['refused', 'has no leader', 'silent']],
     [false, ['refused', 'silent', 'silent']],
     [false, ['has no leader', 'has a leader', 'has a leader']],
-    // Of four members, two cannot write.
+    // Two of four members are not a quorum.
     [true, ['refused', 'refused', 'silent', 'silent']],
     [false, ['refused', 'refused', 'silent', 'silent', 'silent']],
   ])('prove an outage: %s, if they are %j', (isProof, answers) => {

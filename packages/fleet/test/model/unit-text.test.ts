@@ -83,7 +83,8 @@ describe('unitFile', () => {
         } catch {
           return;
         }
-        // Validation refuses a value that ends in a bare backslash, since it swallows the next line.
+        // Validation rejects a value that ends in a bare backslash, because it would swallow the
+        // next line.
         const options = parseUnitText(pieces.join(''));
         fc.pre(options.every(({ value }) => !value.endsWith('\\')));
         expect(normal(once)).toBe(once);

@@ -1,5 +1,5 @@
-// A machine that does with units what the registry says, and an engine that gives it all of them. What a
-// launched unit does is up to the test.
+// A fake agent and engine for one machine. It places all units on that machine and follows the
+// registry. The test decides what a launched unit does.
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '@corral/kit';
 import type { Job, Snapshot, UnitState } from '../../src/model/snapshot.js';
@@ -7,11 +7,11 @@ import type { TestCluster } from './cluster.js';
 
 export class TestAgent {
   readonly machineId: string;
-  /** States of launched units that do not simply run, until they are stopped. */
+  /** State overrides for launched units that should not simply be running. Cleared when the unit stops. */
   readonly outcomes = new Map<string, Partial<UnitState>>();
-  /** Units without a machine. */
+  /** Units to leave without a machine. */
   readonly unplaced = new Set<string>();
-  /** What it did: "start a.service". */
+  /** The actions taken, such as "start a.service". */
   readonly deeds: string[] = [];
   readonly #cluster: TestCluster;
   readonly #clock: Clock;
@@ -35,7 +35,7 @@ export class TestAgent {
     await this.#loop;
   }
 
-  /** Until all that was asked for before is done. */
+  /** Waits until all earlier changes to the registry have been handled. */
   async rest(): Promise<void> {
     const wanted = this.#rounds + 2;
     while (this.#rounds < wanted) await this.#clock.sleep(20);
@@ -53,7 +53,7 @@ export class TestAgent {
     }
   }
 
-  /** Writes only what the registry does not say yet: rounds are many, and changes few. */
+  /** Writes only what differs from the registry, because most rounds have no changes. */
   async #follow(job: Job, { states }: Snapshot): Promise<void> {
     const { name, targetState, target, launchedOn, requirements } = job;
     const reported = states.get(name)?.get(this.machineId);

@@ -1,4 +1,4 @@
-// The API on a unix socket, and requests to it as they go over the wire.
+// Serves the API on a Unix socket, and sends real HTTP requests to it.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// A registry with machines and units as engine and agents write them.
+// A registry that tests fill with machines and units, in the way that the engine and agents write them.
 import type { EtcdClient } from '@corral/etcd-client';
 import { RecordingLog } from '@corral/kit/testing';
 import { Placements } from '../../src/registry/placements.js';
@@ -54,7 +54,7 @@ export class TestCluster {
     return this.#placements.remove(unit, machineId);
   }
 
-  /** What the agent of a machine writes of a unit that it has. */
+  /** Publishes a unit's state, as the machine's agent would. */
   async report(unit: string, machineId: string, more: Partial<UnitState> = {}): Promise<void> {
     const { file } = (await this.registry.snapshot()).jobs.get(unit) ?? {};
     await this.agent(machineId).report({
@@ -68,7 +68,7 @@ export class TestCluster {
     });
   }
 
-  /** A unit that runs on a machine. */
+  /** Sets up a unit that is running on a machine. */
   async run(unit: string, machineId: string, text = sleepText): Promise<void> {
     await this.submit(unit, 'launched', text);
     await this.place(unit, machineId);

@@ -1,4 +1,4 @@
-// Machines with an agent each, whose units exist only in a list, and a clock that only tests move.
+// Test machines that each run a real agent, with fake units and a manual clock.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { FakeUnits } from '@corral/units/testing';
 import { vi } from 'vitest';
@@ -14,7 +14,7 @@ import { machineOf } from './placing.js';
 
 const agentTtlMs = 30_000;
 
-/** The fake starts a unit again only when it is down. */
+/** `FakeUnits` starts a unit only if it is down, so a restart must stop it first. */
 class Units extends FakeUnits {
   override async command(command: string, unit: string): Promise<string> {
     if (command === 'restart') await this.stop(unit);
@@ -27,9 +27,9 @@ export type TestMachine = {
   readonly units: FakeUnits;
   readonly line: Line;
   readonly log: RecordingLog;
-  /** Of its members, when the machine asks each of them. */
+  /** The results that the machine gets when it probes the store's members. */
   readonly store: { answers: readonly MemberAnswer[] };
-  /** The agent ends, and its units stay as they are. */
+  /** Ends the agent, leaving its units untouched. */
   crash(): Promise<void>;
 };
 
@@ -90,19 +90,19 @@ export class Machines extends TestCluster {
     if (on !== undefined) await this.place(name, on);
   }
 
-  /** Lets time go on until the assertion holds. */
+  /** Advances the clock until the assertion passes. */
   async until(assertion: () => void | Promise<void>): Promise<void> {
     await vi.waitFor(
       async () => {
         await this.clock.advance(100);
         await assertion();
       },
-      // A busy machine needs some seconds for a minute of this clock.
+      // A busy machine needs several real seconds for one minute on the manual clock.
       { timeout: 30_000, interval: 10 },
     );
   }
 
-  /** For what has to happen by the clock alone. */
+  /** Advances the clock by `ms`, letting the requests on `connections` finish after each step. */
   async pass(ms: number, ...lines: readonly Line[]): Promise<void> {
     for (let at = 0; at < ms; at += 500) {
       await this.clock.advance(500);

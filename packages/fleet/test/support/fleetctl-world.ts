@@ -1,4 +1,4 @@
-// A cluster of one machine with its API, and fleetctl in a folder of unit files.
+// A fixture for fleetctl tests, with a one-machine cluster, its API and a directory for unit files.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -41,7 +41,7 @@ export class World {
     return new World(cluster, agent, api);
   }
 
-  /** Words that begin with "./" are files of the folder. */
+  /** Arguments that start with "./" refer to files in `dir`. */
   run(line: string, io: Partial<Io> = {}): Promise<Ran> {
     const words = line.split(' ').map((word) => word.replace(/^\.\//, `${this.folder}/`));
     return fleetctl(['--endpoint', `unix://${this.api.socket}`, ...words], io);

@@ -1,4 +1,4 @@
-// Runs command lines through our fleetctl, in this process. Its pauses are short.
+// Runs Corral's fleetctl in this process, with shortened waits.
 import { PassThrough } from 'node:stream';
 import { everyWith, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
@@ -7,7 +7,7 @@ import { runFleetctl } from '../../src/fleetctl/run.js';
 
 const factor = 20;
 
-/** For what happens after some seconds. */
+/** Runs faster than real time, for behavior that takes several seconds. */
 export const fastClock: Clock = {
   now: () => systemClock.now() * factor,
   wallTime: () => systemClock.wallTime(),
@@ -17,14 +17,14 @@ export const fastClock: Clock = {
   every: (periodMs, callback) => everyWith(fastClock, periodMs, callback),
 };
 
-/** For all else: no second passes that only a slow machine needs. */
+/** The default clock. Waits are shortened but `now` is real, so a slow machine does not trigger timeouts. */
 const briefClock: Clock = { ...fastClock, now: () => systemClock.now() };
 
 export type Ran = {
   readonly stdout: string;
   readonly stderr: string;
   readonly code: number;
-  /** Programs that it ran, as command lines. */
+  /** The command lines of the programs that fleetctl ran. */
   readonly programs: readonly string[];
 };
 

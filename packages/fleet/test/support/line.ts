@@ -1,4 +1,4 @@
-// A connection to the store that a test can cut, and that tells when no request is under way.
+// A connection to the store that a test can cut, and that can wait until no request is in flight.
 import { setImmediate } from 'node:timers/promises';
 import { ClientError } from '@corral/etcd-client';
 import type { EtcdClient } from '@corral/etcd-client';
@@ -6,7 +6,7 @@ import type { EtcdClient } from '@corral/etcd-client';
 export class Line {
   readonly etcd: Pick<EtcdClient, 'keys' | 'watch'>;
   isCut = false;
-  /** Requests for these keys fail alone. */
+  /** Only requests for matching keys fail. */
   cutKeys: RegExp | undefined;
   #underWay = 0;
 
@@ -21,7 +21,7 @@ export class Line {
     this.etcd = { keys, watch: (key, options) => client.watch(key, options) };
   }
 
-  /** Resolves when nothing is asked any more, also not as a consequence of the last answer. */
+  /** Resolves when no request is in flight, including follow-ups to the last response. */
   async quiet(): Promise<void> {
     for (let still = 0; still < 5; still += 1) {
       await setImmediate();

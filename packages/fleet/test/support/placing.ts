@@ -1,11 +1,11 @@
-// Clusters as the registry describes them, without a registry.
+// Builds cluster states as the registry would describe them, without a registry.
 import type { Task } from '../../src/engine/decide.js';
 import { readRequirements } from '../../src/model/requirements.js';
 import type { Assignments, Job, Machine } from '../../src/model/snapshot.js';
 import { parseUnitText, unitFile } from '../../src/model/unit-text.js';
 
 export type UnitPlan = {
-  /** Lines of [X-Fleet]. */
+  /** The lines of the [X-Fleet] section. */
   readonly asks?: readonly string[];
   readonly on?: string | undefined;
   readonly state?: Job['targetState'];
@@ -42,7 +42,7 @@ export function clusterOf(
   };
 }
 
-/** The cluster after the tasks, each under the conditions that the store checks. */
+/** Returns the cluster after the tasks, enforcing the same preconditions as the store. */
 export function carriedOut(cluster: Assignments, tasks: readonly Task[]): Assignments {
   const jobs = new Map(cluster.jobs);
   for (const { kind, unit, machineId } of tasks) {
@@ -56,7 +56,7 @@ export function carriedOut(cluster: Assignments, tasks: readonly Task[]): Assign
   return { ...cluster, jobs };
 }
 
-/** Unit to machine, of those that have one. */
+/** Maps each placed unit to its machine. */
 export function targetsOf({ jobs }: Assignments): Readonly<Record<string, string>> {
   return Object.fromEntries(
     [...jobs.values()].flatMap(({ name, target }) =>

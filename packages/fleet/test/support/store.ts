@@ -1,10 +1,10 @@
-// A real store in this process, and a client of it.
+// A real in-process store, with a client.
 import type { EtcdClient, EtcdNode } from '@corral/etcd-client';
 import { startTestStore } from '@corral/kv-raft/testing';
 import type { TestStore } from '@corral/kv-raft/testing';
 import { afterAll, beforeAll } from 'vitest';
 
-/** One store for all tests of a file. */
+/** Starts one store that all tests in the file share. */
 export function useStore(): () => EtcdClient {
   let store: TestStore;
   beforeAll(async () => {
@@ -14,7 +14,7 @@ export function useStore(): () => EtcdClient {
   return () => store.client;
 }
 
-/** Every value below a key, by the rest of its key. */
+/** Returns all values under `prefix`, keyed by their path relative to it. */
 export async function valuesBelow(etcd: EtcdClient, prefix: string): Promise<Map<string, string>> {
   const values = new Map<string, string>();
   const walk = (node: EtcdNode): void => {

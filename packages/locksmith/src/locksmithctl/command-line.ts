@@ -1,5 +1,5 @@
-// The command line of locksmithctl, as Go's flags take it: options stand before the command. They win over
-// their variables.
+// Parses the command line of locksmithctl. As with Go's flag package, options come before the
+// command. They override their environment variables.
 import { goFlagsMessage, parseGoFlags, helpColumns } from '@corral/kit';
 import { readOptions, optionRows } from '../options.js';
 import type { Options } from '../options.js';
@@ -39,7 +39,7 @@ function readCommand(name: string, rest: readonly string[], values: Options): Re
     const unknown = `locksmithctl: unknown subcommand: ${JSON.stringify(name)}`;
     return { ...told(`${unknown}\nRun 'locksmithctl help' for usage.\n`), code: 2 };
   }
-  // Commands have no options of their own.
+  // Commands do not have their own options.
   const parsed = parseGoFlags(rest, new Map());
   if (!parsed.ok) {
     const { problem } = parsed;

@@ -1,16 +1,16 @@
-// Every command of locksmithctl with its words: the command line is read by them, and the help texts are made of
-// them. Names are those of locksmith 0.6.
+// The table of locksmithctl's commands and their arguments, which drives both parsing and the help
+// text. The names match locksmith 0.6.
 
 export type Command = {
   readonly summary: string;
   readonly description: string;
-  /** Its words, as help shows them. */
+  /** The argument synopsis shown in the help text. */
   readonly words: string;
-  /** With more of them, the command is refused. */
+  /** The command is rejected if it gets more arguments than this. */
   readonly wordsMax: number;
 };
 
-/** In the order of help. */
+/** In the order in which the help text lists them. */
 export const commands: ReadonlyMap<string, Command> = new Map([
   [
     'help',
@@ -58,7 +58,7 @@ export const commands: ReadonlyMap<string, Command> = new Map([
       summary: 'Set how many machines may hold the reboot lock at a time',
       description: 'Machines that hold the lock keep it. With 0, no other machine can acquire it.',
       words: 'NUMBER',
-      // It has an answer of its own for them.
+      // set-max prints its own error for extra arguments.
       wordsMax: Infinity,
     },
   ],

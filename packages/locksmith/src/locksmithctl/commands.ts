@@ -1,11 +1,11 @@
-// The commands that need the lock. Each gives its exit code.
+// The commands that use the reboot lock. Each returns its exit code.
 import { errorMessage, escapeControls, shellWord } from '@corral/kit';
 import type { LockStatus } from '../reboot-lock.js';
 import type { Context } from './context.js';
 
 const longMs = 30 * 60_000;
 
-/** The words before the reason when the lock could not be read or changed. */
+/** Each command's error message prefix, used when it fails to read or change the lock. */
 export const failures: Readonly<Record<string, string>> = {
   lock: 'Error locking',
   reboot: 'Error locking',
@@ -21,7 +21,7 @@ export async function status(context: Context): Promise<number> {
   stdout(`Available: ${available}\nMax: ${max}\n`);
   const ids = holders.map(({ id }) => `${escapeControls(id)}\n`);
   if (ids.length > 0) stdout(`\nMACHINE ID\n${ids.join('')}`);
-  // Not on stdout, where scripts read one id from each line.
+  // Print the notes to stderr, because scripts read one ID per line from stdout.
   for (const holder of holders) stderr(noteLine(holder, context));
   if (problem === undefined) return 0;
   stderr(`${problem}\n`);
@@ -90,7 +90,7 @@ export async function reboot(context: Context): Promise<number> {
       );
   if (problem === undefined) return 0;
   stderr(`Error rebooting: ${problem}\n`);
-  // Somebody took it before, and may have a reason to keep it.
+  // The lock was already held before this command, possibly for a good reason, so keep it.
   if (taken === 'held') return 1;
   const [kept] = await Promise.allSettled([context.lock.unlock(id)]);
   stderr(
@@ -101,7 +101,7 @@ export async function reboot(context: Context): Promise<number> {
   return 1;
 }
 
-/** Undefined when no place is free, which is told. */
+/** Prints an error and returns undefined if no slot is free. */
 async function take(
   id: string,
   reason: string,
@@ -116,7 +116,10 @@ async function take(
   return locked.kind;
 }
 
-/** The one that is named, or this one. Undefined without an id, which is told. */
+/**
+ * Returns the machine ID from the arguments, or else this machine's. Prints an error and returns
+ * undefined if there is none.
+ */
 function machineOf({ words, machineId, stderr }: Context): string | undefined {
   const id = words[0] ?? machineId() ?? '';
   if (id !== '') return id;

@@ -1,4 +1,4 @@
-// The means that the commands of locksmithctl are given.
+// The dependencies that are passed to locksmithctl's commands.
 import type { Clock, Prng } from '@corral/kit';
 import type { RebootLock } from '../reboot-lock.js';
 
@@ -10,11 +10,11 @@ export type Io = {
   readonly prng: Prng;
   readonly signal: AbortSignal;
   readonly isRoot: boolean;
-  /** Where the machine has its update status. */
+  /** Path of the machine's update status file. */
   readonly statusFile: string;
-  /** Undefined when the machine has none. */
+  /** Returns undefined if the machine has no ID. */
   readonly machineId: () => string | undefined;
-  /** With our own output; resolves with the exit code, and rejects when it cannot start. */
+  /** Runs a program with inherited stdio and resolves to its exit code. Rejects if it cannot be started. */
   readonly runProgram: (words: readonly string[]) => Promise<number>;
 };
 

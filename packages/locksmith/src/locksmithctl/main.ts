@@ -1,4 +1,4 @@
-// The locksmithctl process.
+// Entry point of locksmithctl.
 import { spawn } from 'node:child_process';
 import { exitCodeOf, ownMachineId, randomPrng, systemClock } from '@corral/kit';
 import { updateStatusFile } from '../update-status.js';

@@ -1,4 +1,4 @@
-// locksmithctl: one command for the reboot lock. Texts and exit codes are those of locksmith 0.6.
+// Runs one locksmithctl command. Messages and exit codes match locksmith 0.6.
 import { errorMessage } from '@corral/kit';
 import { connect, connectionProblem } from '../connect.js';
 import { LocksmithError } from '../errors.js';
@@ -18,7 +18,7 @@ const runs: Readonly<Record<string, (context: Context) => Promise<number>>> = {
   unlock,
 };
 
-/** Runs one command line; gives the exit code. Never rejects. */
+/** Runs a command line and returns its exit code. Never rejects. */
 export async function runLocksmithctl(args: readonly string[], io: Io): Promise<number> {
   const line = readCommandLine(args, io.environment);
   if (line.kind === 'exit') {
@@ -56,7 +56,7 @@ async function runCommand(
 function problemOf(error: unknown, command: string): string {
   const connection = connectionProblem(error);
   if (connection !== undefined) return `Error initializing etcd client: ${connection}`;
-  // Its message is a whole sentence.
+  // This message is already a complete sentence, so it needs no prefix.
   if (error instanceof LocksmithError && error.code === 'E_LOCK_VALUE') return error.message;
   return `${failures[command] ?? 'Error'}: ${errorMessage(error)}`;
 }

@@ -1,5 +1,6 @@
-// The note with which one program says that it reboots this machine after updates, and how far it is. locksmith
-// keeps it at /run/update-engine/coordinator.conf, as lines that a shell can read.
+// Marks this process as the machine's update coordinator, the one program that reboots it after
+// updates, and publishes its state. Like locksmith, it writes /run/update-engine/coordinator.conf
+// as shell variable assignments.
 import { mkdirSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { Server } from 'node:net';
@@ -14,10 +15,14 @@ export class Coordinator {
   readonly #strategy: string;
   readonly #claim: Server;
 
-  /** There is one for a folder. Rejects with LocksmithError E_COORDINATOR while another one lives. */
+  /**
+   * Becomes the only coordinator for `dir`. Rejects with LocksmithError (E_COORDINATOR) if another
+   * one is running.
+   */
   static async claim(folder: string, strategy: string): Promise<Coordinator> {
     mkdirSync(folder, { recursive: true });
-    // A socket that somebody answers at: it needs no care after a crash, as a file with a number would.
+    // Use a listening socket as the lock. Unlike a PID file, it is reliably detected as stale after
+    // a crash.
     const path = join(folder, 'coordinator.sock');
     const server = await listen(path).catch(async (error: unknown) => {
       if (systemErrorCode(error) !== 'EADDRINUSE') throw error;
@@ -42,7 +47,7 @@ export class Coordinator {
     replaceFile(this.#file, `NAME=locksmithd\nSTRATEGY=${this.#strategy}\nSTATE=${state}\n`);
   }
 
-  /** The next one may come; the file stays. */
+  /** Lets another process become the coordinator. The state file is left in place. */
   close(): void {
     this.#claim.close();
   }

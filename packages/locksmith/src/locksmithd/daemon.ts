@@ -1,4 +1,5 @@
-// The life of locksmithd: it waits until an update needs a reboot, takes the machine's turn, and reboots it.
+// The main loop of locksmithd. It waits until an update needs a reboot, acquires a reboot slot, and
+// reboots the machine.
 import { errorMessage, goDuration } from '@corral/kit';
 import type { CoordinatorState } from './coordinator.js';
 import { Turn } from './turn.js';
@@ -8,9 +9,9 @@ import type { Updates } from './updates.js';
 
 /** The machine that locksmithd reboots. */
 export interface Machine {
-  /** Tells those who are logged in; false when nobody is. */
+  /** Warns the logged-in users. Resolves to false if there are none. */
   warnLogins(message: string): Promise<boolean>;
-  /** Rejects when the reboot cannot begin. */
+  /** Rejects if the reboot cannot be started. */
   reboot(): Promise<void>;
 }
 
@@ -22,12 +23,12 @@ export type DaemonOptions = TurnOptions & {
 
 const loginsMs = 5 * 60_000;
 const retryMs = 5 * 60_000;
-/** After that a reboot is none. */
+/** If the machine is still up after this long, the reboot has failed. */
 const rebootMs = 7 * 24 * 3_600_000;
 
 /**
- * Resolves when the machine was told to reboot and did not, and rejects when the signal aborts. Unless the machine
- * reboots, it has given its lock back by then.
+ * Resolves if the machine was told to reboot but did not, and rejects when the signal aborts.
+ * Releases the lock before returning, unless a reboot was started.
  */
 export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Promise<void> {
   const { updates, machine, clock, logger, onState } = options;
@@ -36,7 +37,7 @@ export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Pr
   try {
     for (;;) {
       onState('running');
-      // The lock from before the reboot, before anything else: others wait for it.
+      // First release the lock from before the last reboot, because other machines are waiting for it.
       await turn.release(signal);
       await updates.until(needsReboot, signal);
       onState('reboot-planned');
@@ -47,7 +48,8 @@ export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Pr
       isRebooting = true;
       onState('rebooting');
       const problem = await machine.reboot().then(() => undefined, errorMessage);
-      // A machine that goes down also ends the command that told it to.
+      // The shutdown itself may kill the reboot command, so a failure after the signal counts as
+      // success.
       if (problem === undefined || signal.aborted) {
         logger.info('Reboot sent. Going to sleep.');
         await clock.sleep(rebootMs, { signal });
@@ -63,7 +65,7 @@ export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Pr
   }
 }
 
-/** False when the update was taken back meanwhile. */
+/** Waits for a reboot slot and warns logged-in users. Returns false if the update was canceled in the meantime. */
 async function prepare(
   { updates, machine, clock, logger }: DaemonOptions,
   turn: Turn,
@@ -79,7 +81,7 @@ async function prepare(
       () => undefined,
     );
   try {
-    // The window may close while those who are logged in have their time.
+    // The reboot window may close during the grace period for logged-in users.
     do {
       await turn.take(either);
       if (await machine.warnLogins(`System reboot in ${loginsMs / 60_000} minutes!`)) {

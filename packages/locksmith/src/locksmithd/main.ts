@@ -1,4 +1,4 @@
-// The locksmithd process.
+// Entry point of locksmithd.
 import { execFile, spawn } from 'node:child_process';
 import { promisify } from 'node:util';
 import { exitCodeOf, jsonLogger, ownMachineId, randomPrng, systemClock } from '@corral/kit';
@@ -14,7 +14,7 @@ for (const name of ['SIGINT', 'SIGTERM'] as const) {
 
 const machine: Machine = {
   async warnLogins(message) {
-    // A machine without these programs has nobody to warn either.
+    // If `who` is not installed, assume that there is nobody to warn.
     const { stdout } = await run('who').catch(() => ({ stdout: '' }));
     if (stdout.trim() === '') return false;
     await run('wall', [message]).catch(() => undefined);

@@ -1,4 +1,4 @@
-// locksmithd: one start with its settings. Messages and exit codes are those of locksmith 0.6.
+// Starts locksmithd from its settings. Messages and exit codes match locksmith 0.6.
 import { dirname } from 'node:path';
 import type { EtcdClient } from '@corral/etcd-client';
 import { TlsFilesError, errorMessage, withoutPassword } from '@corral/kit';
@@ -21,18 +21,18 @@ export type Io = Means &
   Pick<RebootLockOptions, 'prng'> & {
     readonly stdout: (text: string) => void;
     readonly logger: Logger;
-    /** SIGTERM and SIGINT. */
+    /** Aborts on SIGTERM or SIGINT. */
     readonly signal: AbortSignal;
     readonly machine: Machine;
-    /** Undefined when the machine has none. */
+    /** Returns undefined if the machine has no ID. */
     readonly machineId: () => string | undefined;
-    /** Where the machine has its update status; what locksmithd says of itself lies beside it. */
+    /** Path of the machine's update status file. The coordinator's files go in the same directory. */
     readonly statusFile: string;
   };
 
 const askMs = 10_000;
 
-/** Gives the exit code. Never rejects. */
+/** Returns the exit code. Never rejects. */
 export async function runLocksmithd(args: readonly string[], io: Io): Promise<number> {
   const { logger, signal } = io;
   try {
@@ -67,7 +67,7 @@ async function run({ strategy, window, options }: Settings, io: Io): Promise<voi
   let etcd: EtcdClient | undefined;
   try {
     const updates = new UpdateFile({ path: statusFile, clock, logger });
-    // A machine that reboots without the lock needs no store.
+    // The "reboot" strategy does not use the lock, so it needs no etcd client.
     etcd = strategy === 'reboot' ? undefined : connect(options, io);
     const endpoints = etcd?.endpoints.map(withoutPassword);
     const group = options.get('group') ?? '';
@@ -85,7 +85,7 @@ async function run({ strategy, window, options }: Settings, io: Io): Promise<voi
   }
 }
 
-/** For `best-effort`: false when the store has not answered by the time at which an update needs a reboot. */
+/** For the `best-effort` strategy. Returns false if etcd has not responded by the time an update needs a reboot. */
 async function findsStore(lock: RebootLock, updates: Updates, io: Io): Promise<boolean> {
   const { clock, logger, signal } = io;
   logger.warn('Strategy "best-effort" is deprecated. Set "etcd-lock" or "reboot"');

@@ -1,4 +1,5 @@
-// The settings of locksmithd: flags, and variables that the service takes from files of CoreOS. Pure.
+// Parses locksmithd's settings: its flags, and the environment variables that the service loads
+// from CoreOS's configuration files. No I/O.
 import { helpColumns } from '@corral/kit';
 import { LocksmithError } from '../errors.js';
 import { optionRows, readOptions } from '../options.js';
@@ -12,7 +13,7 @@ export type Strategy = (typeof strategies)[number];
 
 export type Settings = {
   readonly strategy: Strategy;
-  /** Undefined: the machine may reboot at any time. */
+  /** Undefined means that the machine may reboot at any time. */
   readonly window: RebootWindow | undefined;
   readonly options: Options;
 };
@@ -28,7 +29,7 @@ export type Reading =
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Throws LocksmithError E_STRATEGY or E_REBOOT_WINDOW. */
+/** Throws LocksmithError (E_STRATEGY or E_REBOOT_WINDOW). */
 export function readSettings(args: readonly string[], environment: Environment): Reading {
   const read = readOptions(args, environment, 'LOCKSMITHD');
   if (read.kind === 'help') return { kind: 'exit', code: 0, stdout: usage(), stderr: '' };

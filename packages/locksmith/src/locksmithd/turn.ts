@@ -1,5 +1,5 @@
-// The turn of this machine to reboot: within its window, and with the lock where there is one. Outside of the
-// window it does not hold the lock, so that others have their turn.
+// Acquires this machine's reboot slot: it waits for the reboot window and, if locking is enabled,
+// for the lock. The lock is never held outside the window, so that other machines can reboot.
 import { backoff, errorMessage, goDuration } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { connectionProblem } from '../connect.js';
@@ -9,7 +9,7 @@ import type { RebootWindow } from '../windows.js';
 
 export type TurnOptions = {
   readonly window: RebootWindow | undefined;
-  /** Undefined: nobody else is asked. */
+  /** Undefined means that the machine reboots without coordinating with others. */
   readonly lock: RebootLock | undefined;
   readonly machineId: string;
   readonly clock: Clock;
@@ -18,7 +18,10 @@ export type TurnOptions = {
 
 export class Turn {
   readonly #options: TurnOptions;
-  /** Also while nobody knows: before the last reboot it had the lock. */
+  /**
+   * Whether this machine may hold the lock. Initially true, because it may have acquired the lock
+   * before the last reboot.
+   */
   #mayHold: boolean;
   #complaint = '';
 
@@ -39,7 +42,7 @@ export class Turn {
         await clock.sleep(waitMs, { signal });
         pauses = newPauses();
       } else if (await this.#lock(pauses, signal)) {
-        // The answer may have come late.
+        // The window may have closed while the lock request was in flight.
         if (this.isInWindow()) return;
       }
     }
@@ -49,7 +52,7 @@ export class Turn {
     return this.#msToWindow() <= 0;
   }
 
-  /** Gives the lock back, however long that takes. */
+  /** Releases the lock, retrying until it succeeds. */
   async release(signal: AbortSignal): Promise<void> {
     const pauses = newPauses();
     while (this.#mayHold) {
@@ -61,7 +64,7 @@ export class Turn {
     }
   }
 
-  /** For a program that ends. */
+  /** Makes one attempt to release the lock before the process exits. */
   async leave(): Promise<void> {
     const problem = await this.#releaseOnce();
     if (problem === undefined) return;
@@ -85,13 +88,13 @@ export class Turn {
     }
   }
 
-  /** The program that has taken the lock for this machine, and releases it. */
+  /** Returns the name of another program that acquired the lock for this machine and will release it, if any. */
   async #otherHolder(lock: RebootLock, signal?: AbortSignal): Promise<string | undefined> {
     const { holders } = await lock.status({ signal });
     return holders.find(({ id }) => id === this.#options.machineId)?.note?.releasedBy;
   }
 
-  /** One try; false when it is time for the next one. */
+  /** Makes one attempt to acquire the lock. On failure, waits until it is time to retry and returns false. */
   async #lock(pauses: Pauses, signal: AbortSignal): Promise<boolean> {
     const { lock, machineId } = this.#options;
     if (lock === undefined) return true;
@@ -117,17 +120,18 @@ export class Turn {
     const both = AbortSignal.any([signal, over.signal]);
     const problem = `Failed to acquire lock: semaphore is at ${locked.available}`;
     const freed = lock.changed(locked, { signal: both });
-    // Where the store tells no changes, the pause counts alone.
+    // If the watch fails, retry after the delay alone.
     await Promise.any([this.#pause(problem, pauses.next(), both), freed]).catch(() => undefined);
     over.abort();
     signal.throwIfAborted();
     return false;
   }
 
-  /** Says why once, not at each try. */
+  /** Logs `problem` unless it repeats the previous one, then sleeps. */
   async #pause(problem: string, waitMs: number, signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
-    // Further lines name the endpoints, which fail in another order each time.
+    // Compare only the first line. The others list the endpoints, which fail in a different order
+    // each time.
     const [complaint = ''] = problem.split('\n');
     if (complaint !== this.#complaint) {
       logger.warn(`${problem}. Retrying in ${goDuration(waitMs)}.`);
@@ -148,7 +152,7 @@ function newPauses(): ReturnType<typeof backoff> {
   return backoff({ firstMs: 10_000, maxMs: 300_000 });
 }
 
-/** With the endpoints that were tried. */
+/** For connection errors, includes the endpoints that were tried. */
 function reasonOf(error: unknown): string {
   return connectionProblem(error) ?? errorMessage(error);
 }

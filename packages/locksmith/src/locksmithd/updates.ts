@@ -1,5 +1,5 @@
-// The update status of this machine as it changes: its file is watched, and looked at now and then, since a watch
-// may miss something or cannot be had.
+// Follows this machine's update status. The status file is both watched and polled, because a watch
+// may miss events or be unavailable.
 import { mkdirSync, watch } from 'node:fs';
 import type { FSWatcher } from 'node:fs';
 import { dirname } from 'node:path';
@@ -14,7 +14,7 @@ type Operation = UpdateStatus['operation'];
 /** The part of update_engine that locksmithd needs. */
 export interface Updates {
   now(): Operation;
-  /** Resolves once the operation is one that is wanted; rejects when the signal aborts. */
+  /** Resolves once the current operation satisfies `predicate`. Rejects when the signal aborts. */
   until(isWanted: (operation: Operation) => boolean, signal: AbortSignal): Promise<void>;
 }
 
@@ -36,7 +36,7 @@ export class UpdateFile implements Updates {
     this.#logger = options.logger;
   }
 
-  /** A status that cannot be read asks for no reboot. */
+  /** An unreadable status counts as idle, so it never causes a reboot. */
   now(): Operation {
     try {
       const { operation, newVersion } = loadStatus(this.#path);
@@ -78,7 +78,6 @@ export class UpdateFile implements Updates {
     }
   }
 
-  /** Each state once. */
   #tell(message: string, fields: Readonly<Record<string, string>>): void {
     const text = JSON.stringify(fields);
     if (text === this.#told) return;

@@ -1,4 +1,4 @@
-// The update_engine_client process.
+// Entry point of update_engine_client.
 import { updateStatusFile } from '../update-status.js';
 import { runUpdateEngineClient } from './run.js';
 

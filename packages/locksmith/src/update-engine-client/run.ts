@@ -1,4 +1,4 @@
-// update_engine_client: the flags with which CoreOS's own asks update_engine, for a node that has none.
+// Implements the flags of CoreOS's update_engine_client for a node that has no update_engine.
 import { errorMessage, goFlagsMessage, parseGoFlags } from '@corral/kit';
 import { loadStatus, saveStatus } from '../status-file.js';
 import { idleUpdate, updateStatusForm } from '../update-status.js';
@@ -6,7 +6,7 @@ import { idleUpdate, updateStatusForm } from '../update-status.js';
 export type Io = {
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
-  /** Where the node has its update status. */
+  /** Path of the node's update status file. */
   readonly statusFile: string;
 };
 
@@ -21,7 +21,7 @@ const usage = `Usage of update_engine_client:
   -check_for_update  same as -update
 `;
 
-/** Gives the exit code. */
+/** Returns the exit code. */
 export function runUpdateEngineClient(args: readonly string[], io: Io): number {
   const parsed = parseGoFlags(args, flags);
   if (!parsed.ok) {

@@ -1,4 +1,5 @@
-// The life of locksmithd, with the real lock: when it reboots its machine, and when it holds the lock.
+// Tests locksmithd's main loop against a real lock: when it reboots the machine, and when it holds
+// the lock.
 import { seededPrng, systemClock } from '@corral/kit';
 import { ManualClock, refusingUrl } from '@corral/kit/testing';
 import { EtcdClient } from '@corral/etcd-client';
@@ -38,7 +39,7 @@ describe('a machine that runs locksmithd', () => {
   });
 
   it('leaves the lock to a program that releases it, and reboots afterwards', async () => {
-    // It takes over what the machine has.
+    // "corral upgrade" takes over the slot that the machine already holds.
     await lock.lock('own', 'a reboot');
     await lock.lock('own', 'an upgrade', { releasedBy: 'corral upgrade' });
 
@@ -93,7 +94,7 @@ describe('a machine that runs locksmithd', () => {
     await life.clock.advance(10_000);
     await until(() => expect(tries).toHaveBeenCalled());
 
-    // Time stands still from here on.
+    // The clock is not advanced again, so only the watch can wake the daemon.
     await lock.unlock('m1');
     await rebooted(life);
 
@@ -122,7 +123,7 @@ describe('a machine that runs locksmithd', () => {
       const life = lives[ids.indexOf(id)];
       await life?.end();
       away = 0;
-      // It is back, with nothing to do.
+      // The machine comes back up with no pending update.
       start(id);
     }
 
@@ -203,7 +204,7 @@ describe('a machine that runs locksmithd', () => {
 });
 
 describe('a reboot window', () => {
-  /** Noon, by the clocks of the machine. */
+  /** Returns a clock set to noon in the local time zone. */
   const noon = (): ManualClock =>
     new ManualClock({ wallTime: new Date(2026, 5, 10, 12).getTime() });
   const hourMs = 3_600_000;

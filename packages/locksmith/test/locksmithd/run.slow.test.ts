@@ -1,4 +1,4 @@
-// locksmithd as it is started: its settings, its messages and exit codes, and what it says of itself.
+// Tests starting locksmithd: its settings, messages, exit codes and coordinator state file.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -149,7 +149,7 @@ describe('locksmithd ends', () => {
       1,
       'Failed to set up lock: open /nowhere/ca.pem: no such file or directory',
     ]);
-    // A process that holds on to this would not end.
+    // The coordinator socket must have been closed, or it would keep the process alive.
     (await Coordinator.claim(faithless.folder, 'reboot')).close();
   });
 });
@@ -210,7 +210,7 @@ describe('locksmithd runs', () => {
     const environment = { REBOOT_STRATEGY: 'best-effort' };
     const deprecated = 'Strategy "best-effort" is deprecated. Set "etcd-lock" or "reboot"';
     const [LOCKSMITHD_ENDPOINT] = store().urls;
-    // The time of a request is over soon.
+    // Speed up the clock, so that requests time out quickly.
     const clock = { ...systemClock, now: () => systemClock.now() * 50 };
     const locking = start({ ...environment, LOCKSMITHD_ENDPOINT });
     const lonely = start({ ...environment, LOCKSMITHD_ENDPOINT: await refusingUrl() }, { clock });

@@ -1,4 +1,5 @@
-// Runs the life of locksmithd in this process: its lock is in a real store, and its time and machine are the test's.
+// Runs locksmithd's main loop in this process, with a lock in a real cluster but a fake clock and
+// machine.
 import { seededPrng, systemClock } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { RebootLock, parseWindow } from '@corral/locksmith';
@@ -41,10 +42,10 @@ export type Life = {
   readonly updates: FakeUpdates;
   readonly clock: ManualClock;
   readonly states: readonly string[];
-  /** Its messages, in order. */
+  /** Returns the logged messages, in order. */
   readonly said: () => readonly string[];
   readonly reboots: () => number;
-  /** Sends it SIGTERM; resolves when it has ended. */
+  /** Simulates SIGTERM, and resolves when the daemon has stopped. */
   readonly end: () => Promise<void>;
 };
 

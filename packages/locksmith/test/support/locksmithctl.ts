@@ -1,4 +1,4 @@
-// Runs command lines through our locksmithctl, in this process.
+// Runs locksmithctl command lines in this process.
 import { seededPrng, systemClock } from '@corral/kit';
 import type { Io } from '../../src/locksmithctl/context.js';
 import { runLocksmithctl } from '../../src/locksmithctl/run.js';
@@ -7,7 +7,7 @@ export type Ran = {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
-  /** Programs that it ran, as command lines. */
+  /** The command lines of the programs that locksmithctl ran. */
   readonly programs: readonly string[];
 };
 

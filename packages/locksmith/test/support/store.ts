@@ -1,4 +1,4 @@
-// A store of three members in this process, which all serve clients: the leader is one of them.
+// An in-process cluster of three members. All of them serve clients, so some requests go to followers.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,18 +10,18 @@ import type { RunningMember } from '@corral/kv-raft';
 import { afterAll, beforeAll, beforeEach } from 'vitest';
 
 export type Store = {
-  /** One for each member. */
+  /** The client URL of each member. */
   readonly urls: readonly string[];
   readonly client: EtcdClient;
-  /** The text of a key. */
+  /** Reads a key's value with a quorum read. */
   readonly value: (key: string) => Promise<string | undefined>;
 };
 
-/** Where locksmith has its locks, and the one of machines without a group. */
+/** The directory of locksmith's locks. `lockKey` is the lock for machines without a group. */
 export const home = '/coreos.com/updateengine/rebootlock';
 export const key = `${home}/semaphore`;
 
-/** One store for all tests of a file, which each find without a lock. */
+/** Shares one cluster among all tests in a file, and deletes the locks before each test. */
 export function useStore(): () => Store {
   let folder: string;
   let members: readonly RunningMember[] = [];

@@ -1,12 +1,12 @@
-// Repeating times as OnCalendar= has them. (systemd.time(7), CALENDAR EVENTS)
+// Parses the calendar expressions of OnCalendar=. (systemd.time(7), CALENDAR EVENTS)
 import { isZone } from './zone-time.js';
 
-/** One part of a list: a value, and what follows it in steps until the end. */
+/** One element of a comma-separated list, which matches the values from `first` to `last` in steps of `step`. */
 export type Span = {
   readonly first: number;
   /** 0 for a single value. */
   readonly step: number;
-  /** Undefined: the end of the month. */
+  /** Undefined means until the end of the month. */
   readonly last: number | undefined;
 };
 
@@ -16,13 +16,13 @@ export type Calendar = {
   readonly years: readonly Span[];
   readonly months: readonly Span[];
   readonly days: readonly Span[];
-  /** Days count from the end of the month; 1 is the last one. */
+  /** Whether `days` counts backward from the end of the month, where 1 is the last day. */
   readonly fromEnd: boolean;
   readonly hours: readonly Span[];
   readonly minutes: readonly Span[];
   /** In microseconds. */
   readonly seconds: readonly Span[];
-  /** Undefined: that of the node. */
+  /** Undefined means the node's local time zone. */
   readonly zone: string | undefined;
 };
 
@@ -45,7 +45,7 @@ const shorthands: Readonly<Record<string, string>> = {
 };
 
 const dayNames = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday'];
-/** A week begins on Monday: Sat..Mon is no range. */
+/** The week starts on Monday, so Sat..Mon is not a valid range. */
 const week = [1, 2, 3, 4, 5, 6, 0];
 
 const day = `(?:${dayNames.map((name) => `${name}|${name.slice(0, 3)}`).join('|')})`;
@@ -60,7 +60,7 @@ const pattern = new RegExp(
   'i',
 );
 
-/** Undefined for a text that is none. */
+/** Returns undefined if `text` is not a valid calendar expression. */
 export function parseCalendar(text: string): Calendar | undefined {
   const { rest, zone } = splitZone(text);
   const epoch = /^@(\d{1,10})$/.exec(text)?.[1];
@@ -95,7 +95,7 @@ function isWhole(parts: {
   return Object.values(parts).every((one) => one !== undefined);
 }
 
-/** The name of a zone stands last. */
+/** Splits off the time zone, which is the last word of the expression. */
 function splitZone(text: string): { readonly rest: string; readonly zone?: string } {
   const [, rest, name = ''] = /^(.*) ([A-Za-z][\w+-]*(?:\/[\w+-]+)*)$/s.exec(text) ?? [];
   if (rest === undefined) return { rest: text };
@@ -122,13 +122,16 @@ function parseWeekdays(text: string): ReadonlySet<number> | undefined {
 type Bounds = {
   readonly from: number;
   readonly to: number;
-  /** What a 1 in the text stands for; only seconds have fractions. */
+  /**
+   * The multiplier from the written value to the stored one. Only seconds have one, as only they
+   * can be fractional.
+   */
   readonly scale?: number;
   readonly isYear?: boolean;
   readonly fromEnd?: boolean;
 };
 
-/** Undefined where a value is out of bounds. */
+/** Returns undefined if a value is out of bounds. */
 function parseList(text: string, bounds: Bounds): readonly Span[] | undefined {
   const { from, to, scale = 1, fromEnd = false } = bounds;
   if (text === '*') return [{ first: from, step: scale, last: to }];
@@ -147,12 +150,12 @@ function parseSpan(text: string, { scale = 1, isYear = false }: Bounds): Span {
   });
   const every = step === undefined ? scale : Math.round(Number(step) * scale) || NaN;
   if (last === undefined) return { first, step: step === undefined ? 0 : every, last };
-  // The end is the last value that a step reaches.
+  // Round the end down to the last value that a step reaches.
   const end = last - ((last - first) % every);
   return { first, step: end === first ? 0 : every, last: end };
 }
 
-/** At least one step has to fit. */
+/** Whether the span lies within the bounds, with room for at least one step. */
 function isWithin({ first, step, last }: Span, { from, to, fromEnd = false }: Bounds): boolean {
   if (!(first >= from && first <= to && step <= to - from)) return false;
   if (last !== undefined) return last <= to && first + step <= last;

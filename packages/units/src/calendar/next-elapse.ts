@@ -1,4 +1,4 @@
-// The next time that a calendar names. Pure. (systemd.time(7))
+// Computes when a calendar expression next elapses. Pure. (systemd.time(7))
 import type { Calendar, Span } from './calendar.js';
 import { instantOf, wallOf } from './zone-time.js';
 
@@ -8,8 +8,8 @@ const minuteUs = 60_000_000;
 const lastDay = Date.UTC(2199, 11, 31) / dayMs;
 
 /**
- * In milliseconds since the Unix epoch, later than `afterMs`; undefined when there is none. `localZone` is
- * for a calendar that names no zone.
+ * Returns the first matching time after `afterMs`, in milliseconds since the Unix epoch, or
+ * undefined if there is none. `localZone` applies if the calendar has no time zone.
  */
 export function nextElapse(
   calendar: Calendar,
@@ -24,7 +24,7 @@ export function nextElapse(
     if (wall === undefined) return undefined;
     const instant = instantOf(wall, zone, afterUs);
     if (instant !== undefined) return instant / 1000;
-    // Clocks are changed at full minutes.
+    // A clock change skipped this wall time. Clocks change on full minutes, so try the next minute.
     from = (Math.floor(wall / minuteUs) + 1) * minuteUs;
   }
 }
@@ -53,7 +53,10 @@ function isOnDay({ weekdays, years, months, days, fromEnd }: Calendar, date: Dat
   );
 }
 
-/** 3..1 days before the end are the 29th to the 31st. */
+/**
+ * Converts a span that counts from the end of the month. In a 31-day month, the last days 1..3 are
+ * the 29th to the 31st.
+ */
 function fromStart({ first, step, last }: Span, length: number): Span {
   const turned = length + 1 - first;
   return last === undefined
@@ -65,7 +68,7 @@ function includes(spans: readonly Span[], value: number): boolean {
   return nextIn(spans, value) === value;
 }
 
-/** In microseconds since midnight. */
+/** Returns the first matching time at or after `fromUs`. Both are in microseconds since midnight. */
 function nextOfDay({ hours, minutes, seconds }: Calendar, fromUs: number): number | undefined {
   let from = fromUs;
   for (;;) {
@@ -84,7 +87,7 @@ function nextOfDay({ hours, minutes, seconds }: Calendar, fromUs: number): numbe
   }
 }
 
-/** The first value of the spans that is not less. */
+/** Returns the smallest value in `spans` that is at least `from`. */
 function nextIn(spans: readonly Span[], from: number): number | undefined {
   let next: number | undefined;
   for (const { first, step, last } of spans) {

@@ -1,17 +1,16 @@
-// Times of a clock on the wall: what it shows in a time zone, and when it does. Both as microseconds, the
-// first as if the wall were in UTC.
+// Converts between instants and wall-clock times in a time zone. Both are in microseconds since the
+// Unix epoch. A wall-clock time is encoded as if it were UTC.
 import { linkAt, resolveBelow } from '../files/rooted.js';
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 
-/** What the clock shows at an instant. */
 export function wallOf(instantUs: number, zone: string): number {
   return instantUs + offsetUs(instantUs, zone);
 }
 
 /**
- * When the clock shows this: after a given instant, if it does so twice. Undefined where it never does, as
- * in the hour that summer time leaves out.
+ * Returns the first instant after `afterUs` at which the clock shows `wallUs`, which can occur
+ * twice. Returns undefined if there is none, as in the hour that daylight saving time skips.
  */
 export function instantOf(wallUs: number, zone: string, afterUs: number): number | undefined {
   const dayUs = 86_400_000_000;
@@ -69,7 +68,7 @@ export function isZone(name: string): boolean {
   }
 }
 
-/** The zone of a node: where its /etc/localtime leads. (localtime(5)) */
+/** Returns the node's time zone, which the target of its /etc/localtime link names. (localtime(5)) */
 export function localZone(root: string): string {
   const name = /\/zoneinfo\/(.+)$/.exec(linkOf(root) ?? '')?.[1];
   return name !== undefined && isZone(name) ? name : 'UTC';
@@ -79,7 +78,7 @@ function linkOf(root: string): string | undefined {
   try {
     return linkAt(resolveBelow(root, '/etc/localtime', { followLast: false }));
   } catch {
-    // /etc itself leads in a circle.
+    // /etc itself is a symlink loop.
     return undefined;
   }
 }

@@ -1,4 +1,5 @@
-// What Condition… and Assert… can ask of a node of processes. (systemd.unit(5), CONDITIONS AND ASSERTS)
+// The Condition… and Assert… checks that a process node supports. (systemd.unit(5), CONDITIONS AND
+// ASSERTS)
 import {
   accessSync,
   constants,
@@ -16,7 +17,7 @@ import { parseBoolean } from '../files/unit-file.js';
 import { isFirstBoot } from './first-boot.js';
 
 type Asked = {
-  /** Where the subject is on this machine, if it is a path. */
+  /** The host path of `subject`, if `subject` is a path. */
   readonly place: string;
   readonly subject: string;
   readonly root: string;
@@ -24,11 +25,11 @@ type Asked = {
 };
 type Check = {
   readonly holds: (asked: Asked) => boolean;
-  /** `is` reads "is" or "is not". */
+  /** Describes the outcome for a message. `verb` is "is" or "is not". */
   readonly says: (subject: string, is: string) => string;
 };
 
-/** By what follows Condition or Assert. */
+/** Keyed by the option name without its Condition or Assert prefix. */
 export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['PathExists', ofPlace('there', isThere)],
   ['PathExistsGlob', ofPlace('there', (_, { root, subject }) => isLike(root, subject))],
@@ -42,11 +43,11 @@ export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
   ],
   ['DirectoryNotEmpty', ofPlace('a non-empty directory', (place) => readdirSync(place).length > 0)],
   ['Host', ofFact('the host name', (subject, { hostname }) => hostname === subject)],
-  // The manager of a node is root's, whoever runs the cluster.
+  // A node's manager counts as root, regardless of which user runs the cluster.
   ['User', ofFact('the user', (subject) => ['root', '0', '@system'].includes(subject))],
   ['Group', ofFact('the group', (subject) => ['root', '0'].includes(subject))],
   ['Architecture', ofFact('the architecture', isArchitecture)],
-  // As on nodes that are containers: neither has hardware or a kernel of its own.
+  // Report a container, as Docker nodes do. Neither kind of node has its own hardware or kernel.
   [
     'Virtualization',
     ofFact('the virtualization', (text) => text === 'container' || parseBoolean(text) === true),
@@ -56,7 +57,7 @@ export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['FirstBoot', ofTruth('this', 'the first boot of the node', isFirstBoot)],
   ['PathIsReadWrite', ofPlace('writable', isWritable)],
   ['PathIsSocket', ofPlace('a socket', (place) => statSync(place).isSocket())],
-  // What encrypts a disk is below all that a node sees.
+  // Disk encryption happens below the layer that a node can see.
   ['PathIsEncrypted', ofPlace('encrypted', () => false)],
   ['KernelVersion', ofFact('the kernel version', (text) => isVersion(release(), text))],
   ['KernelModuleLoaded', ofFact('a loaded kernel module', isModule)],
@@ -72,7 +73,7 @@ export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['IOPressure', ofFact('the limit of I/O pressure', (text) => isCalm('io', text))],
 ]);
 
-/** systemd knows these, too: nobody can say here whether they hold. */
+/** Checks that systemd supports, but that cannot be evaluated on a process node. */
 export const uncheckable: ReadonlySet<string> = new Set(
   'NeedsUpdate Version CPUFeature Credential Firmware Null'.split(' '),
 );
@@ -91,7 +92,7 @@ function ofFact(what: string, holds: (subject: string, asked: Asked) => boolean)
   };
 }
 
-/** `is` tells whether the fact is as the subject says. */
+/** A check whose subject is a boolean, which must equal the result of `isTrue`. */
 function ofTruth(who: string, what: string, isSo: (root: string) => boolean): Check {
   return {
     holds: ({ subject, root }) => parseBoolean(subject) === isSo(root),
@@ -100,7 +101,10 @@ function ofTruth(who: string, what: string, isSo: (root: string) => boolean): Ch
   };
 }
 
-/** Programs and what belongs to them come from the machine, where the node has none. */
+/**
+ * Whether `path` is in a directory of programs or their support files. These come from the host if
+ * the node lacks them.
+ */
 export function isOfMachine(path: string): boolean {
   return /^\/(usr|bin|sbin|lib\w*)\//.test(path);
 }
@@ -130,7 +134,7 @@ function isKernelWord(subject: string): boolean {
   return words.some((word) => word === subject || word.startsWith(`${subject}=`));
 }
 
-/** A machine without a mains adapter that tells of itself counts as on mains. */
+/** A machine that reports no AC adapter counts as being on AC power. */
 function hasMains(): boolean {
   const folder = '/sys/class/power_supply';
   if (!isThere(folder)) return true;
@@ -140,7 +144,7 @@ function hasMains(): boolean {
   return mains.length === 0 || mains.some((name) => read(name, 'online') === '1');
 }
 
-/** What a unit of a node may have: the same as in a container. */
+/** The capabilities available to a node's units, which are the same as in a container. */
 const ownCapabilities = new Set(
   (
     'CHOWN DAC_OVERRIDE FOWNER FSETID KILL SETGID SETUID SETPCAP NET_BIND_SERVICE NET_RAW SYS_CHROOT ' +
@@ -159,7 +163,7 @@ function isModule(name: string): boolean {
   return existsSync(`/sys/module/${name.replaceAll('-', '_')}`);
 }
 
-/** A pattern, or comparisons such as ">=4.2 <6"; all have to hold. */
+/** `text` is a glob pattern or a list of comparisons such as ">=4.2 <6". All of them must hold. */
 function isVersion(version: string, text: string): boolean {
   return text.split(/\s+(?=[<>=!*\w])/).every((word) => {
     const [, operator = '', wanted = ''] = /^(<=|>=|<|>|==?|!=)?\s*(.*)$/.exec(word) ?? [];
@@ -169,7 +173,7 @@ function isVersion(version: string, text: string): boolean {
   });
 }
 
-/** Without an operator it is "at least". */
+/** The default operator is ">=". */
 function compare(amount: number, text: string, parse: (text: string) => number): boolean {
   const [, operator = '>=', wanted = ''] = /^(<=|>=|<|>|==?|!=)?\s*(.*)$/.exec(text) ?? [];
   return isOrdered(amount - parse(wanted), operator);
@@ -197,7 +201,7 @@ function parseBytes(text: string): number {
   return Number(number) * 1024 ** ' KMGT'.indexOf(unit || ' ');
 }
 
-/** "ID=coreos", or comparisons of versions such as "VERSION_ID>=12"; all have to hold. */
+/** `text` lists comparisons such as "ID=coreos" or "VERSION_ID>=12". All of them must hold. */
 function isRelease(text: string, root: string): boolean {
   const place = ['/etc/os-release', '/usr/lib/os-release']
     .map((path) => resolveBelow(root, path))
@@ -214,7 +218,10 @@ function isRelease(text: string, root: string): boolean {
   });
 }
 
-/** "20%", or "20%/1min": the share of that time in which something waited is not above it. (proc(5)) */
+/**
+ * `text` is a limit such as "20%" or "20%/1min". The share of that period in which tasks stalled on
+ * the resource must not exceed it. (proc(5))
+ */
 function isCalm(what: string, text: string): boolean {
   const spans: Readonly<Record<string, string>> = {
     '10s': 'avg10',
@@ -228,7 +235,7 @@ function isCalm(what: string, text: string): boolean {
     const average = new RegExp(`${spans[span] ?? 'avg300'}=([\\d.]+)`).exec(line)?.[1];
     return Number(average ?? 0) <= Number(limit);
   } catch {
-    // A kernel that does not tell is taken for calm, as by systemd.
+    // Like systemd, assume no pressure if the kernel does not report it.
     return true;
   }
 }

@@ -1,5 +1,5 @@
-// Condition… and Assert… of a unit, checked below its root. (systemd.unit(5), CONDITIONS AND
-// ASSERTS)
+// Evaluates a unit's Condition… and Assert… options against the node's root directory.
+// (systemd.unit(5), CONDITIONS AND ASSERTS)
 import { isThere, resolveBelow } from '../files/rooted.js';
 import { expandSpecifiers } from '../files/specifiers.js';
 import type { SpecifierValues } from '../files/specifiers.js';
@@ -15,9 +15,9 @@ export type CheckContext = {
 const shippedFolder = '/usr/lib/systemd/system/';
 
 /**
- * Why the unit is not started, in words; undefined when all holds. A "!" turns a check round; of
- * those with "|" one is enough. Throws UnitError E_UNIT_UNSUPPORTED where it depends on what cannot be
- * checked here.
+ * Returns the reason why the unit must not start, or undefined if all checks pass. A "!" prefix
+ * negates a check. Among the checks prefixed with "|", one passing is enough. Throws UnitError
+ * E_UNIT_UNSUPPORTED if the outcome depends on a check that a process node cannot evaluate.
  */
 export function unmetCheck(
   unit: Unit,
@@ -71,12 +71,15 @@ function unmetOne(
     : `${fact}, so ${key}= is not met (${file}:${line})`;
 }
 
-/** True for a unit that comes with the node, and not from the user. */
+/** Whether the unit ships with the node, as opposed to being provided by the user. */
 export function isShipped({ assignments }: Unit): boolean {
   return assignments[0]?.file.startsWith(shippedFolder) === true;
 }
 
-/** What the node does not have is looked up where its programs come from: on the machine. */
+/**
+ * Resolves `path` under `root`. A system path that the node lacks falls back to the host, which
+ * provides the node's programs.
+ */
 export function placeOf(path: string, root: string): string {
   const below = resolveBelow(root, path);
   return isThere(below) || !isOfMachine(path) ? below : path;

@@ -1,4 +1,5 @@
-// Whether a node boots for the first time, by its root. Programs find the answer where systemd leaves it.
+// Detects a node's first boot from its root directory, and sets the same flag file as systemd so
+// that programs can check it.
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isThere, resolveBelow } from '../files/rooted.js';
@@ -7,11 +8,11 @@ const flag = '/run/systemd/first-boot';
 const mark = '/var/lib/systemd/booted';
 const storeData = '/var/lib/etcd2';
 
-/** To be called once at each boot. A first boot that breaks off was the first all the same. */
+/** Call this once per boot. An interrupted first boot still counts as the first. */
 export function noteBoot(root: string): void {
   const place = resolveBelow(root, flag);
   const marked = resolveBelow(root, mark);
-  // Roots of older versions have no mark, but the data of their store.
+  // Roots created by older versions have no marker, but they do have etcd data.
   const isFirst = !isThere(marked) && !hasContent(resolveBelow(root, storeData));
   if (!isThere(marked)) touch(marked);
   if (isFirst) touch(place);

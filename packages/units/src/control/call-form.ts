@@ -1,15 +1,16 @@
-// How programs of a node and its manager write calls: {"call", "words"}, answered with lines of {"value"} or with
-// {"error"}. Nodes that run, and systems of nodes, may be of another version: it stays so.
+// The wire format of calls between a node's programs and its unit manager. A request is {"call",
+// "words"}, and each response line is {"value"} or {"error"}. The format must not change, because
+// running nodes and node systems may be of another version.
 import type { AnswerLine, Call, CallForm } from '@corral/kit';
 
-/** The names of the words of a call, in their order. */
+/** The parameter names for each call's positional arguments (`words`), in order. */
 const names = new Map<string, readonly string[]>([
   ['command', ['command', 'unit']],
   ['load', ['unit', 'text']],
   ['read-log', ['unit', 'from']],
 ]);
 const usualNames = ['unit', 'lasting'];
-/** The one call with many answers. */
+/** The only call that streams multiple responses. */
 export const watchCall = 'watch';
 
 type Written = { readonly call: string; readonly words: readonly unknown[] };
@@ -18,7 +19,7 @@ type Answer = {
   readonly error?: { readonly code: string; readonly message: string };
 };
 
-/** `method` is the call whose answers are read. */
+/** `method` names the call whose responses will be read. */
 export function callForm(method?: string): CallForm {
   return {
     writeCall({ method: call, params }): Written {

@@ -1,25 +1,25 @@
-// The logs of a node's units, which are files NAME.log in one folder.
+// Reads the logs of a node's units, which are stored as NAME.log files in one directory.
 import { closeSync, fstatSync, openSync, readSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
 import { checkUnitName, isUnitName } from '../files/unit-name.js';
 
 export interface UnitLogs {
-  /** The units that have one. */
+  /** Lists the units that have a log. */
   names(): Promise<readonly string[]>;
   /**
-   * At most 256 KiB from a byte on, and fewer at the end; a negative `from` counts from the end. A file that
-   * is shorter than `from` was begun anew, and is read from its start.
+   * Reads up to 256 KiB starting at byte offset `from`. A negative `from` counts from the end. A
+   * file shorter than `from` has been started afresh, and is read from the beginning.
    */
   read(unit: string, from: number): Promise<LogPart>;
 }
 
 type LogPart = {
-  /** Where it begins in the file. */
+  /** The chunk's byte offset in the file. */
   readonly from: number;
-  /** In base64: a part may begin and end within a character. */
+  /** Base64-encoded, because a chunk may start or end in the middle of a character. */
   readonly bytes: string;
-  /** Of the whole file. */
+  /** The size of the whole file. */
   readonly size: number;
 };
 

@@ -1,5 +1,5 @@
-// What a node without systemd offers its programs: its units, the files that make them, and their logs.
-// The supervisor has it in its own process; programs of the node reach the same over a socket.
+// The control interface that a node without systemd offers its programs, covering units, unit files
+// and logs. The supervisor uses it in-process, and the node's programs reach it over a socket.
 import type { UnitFiles } from '../files/files-below.js';
 import type { UnitManager } from '../manager/unit-manager.js';
 import type { UnitLogs } from './logs-in.js';
@@ -11,7 +11,7 @@ export type NodeControl = {
   readonly power: NodePower;
 };
 
-/** Both resolve when it is begun: whoever asks ends with the node. */
+/** Both methods resolve once the shutdown has started, because the caller terminates with the node. */
 export interface NodePower {
   reboot(): Promise<void>;
   turnOff(): Promise<void>;

@@ -1,5 +1,5 @@
-// How a program of a node reaches its units, unit files and logs: over the socket of the node, or through the
-// node's systemd.
+// The client through which a node's programs reach its units, unit files and logs, either over the
+// node's control socket or through its systemd.
 import { existsSync } from 'node:fs';
 import { CallError, errorMessage, sendCall, systemErrorCode } from '@corral/kit';
 import type { Call } from '@corral/kit';
@@ -14,23 +14,26 @@ import type { NodeControl } from './node-control.js';
 type Environment = Readonly<Record<string, string | undefined>>;
 
 export const controlVariable = 'CORRAL_UNITS';
-/** Where the socket lies for programs in the node's own root, which may have lost their environment. */
+/** The socket's path inside the node's root, for programs that may have lost their environment variables. */
 export const controlSocket = '/run/corral/units/socket';
 
-/** `environment` is that of the program. Nothing is asked before the first call. */
+/**
+ * Returns the unit manager of the node that this program runs on, given the program's
+ * `environment`. Sends nothing before the first method call.
+ */
 export function unitsOfThisNode(environment: Environment): UnitManager {
   const path = findControl(environment);
   return path === undefined ? systemctlUnits() : openControl(path).units;
 }
 
-/** Undefined where the machine or the node has systemd. */
+/** Returns undefined if the machine or node runs systemd. */
 export function findControl(environment: Environment): string | undefined {
   const named = environment[controlVariable];
   if (named !== undefined && named !== '') return named;
   return existsSync(controlSocket) ? controlSocket : undefined;
 }
 
-/** Nothing is connected before the first call. */
+/** Does not connect until the first method call. */
 export function openControl(path: string): NodeControl {
   const ask = async <T>(method: string, params: Call['params'] = {}): Promise<T> => {
     try {
@@ -49,14 +52,14 @@ export function openControl(path: string): NodeControl {
       unload: (unit) => ask('unload', { unit }),
       start: (unit) => ask('start', { unit }),
       stop: (unit) => ask('stop', { unit }),
-      // Without words the call means all units.
+      // On the wire, an empty argument list means all units.
       states: (units) => (units?.length === 0 ? Promise.resolve([]) : ask('states', { units })),
       onChange: (listener) => {
         const end = new AbortController();
         const onEvent = (unit: unknown): void => listener(unit as UnitStatus);
         const watch = (): Call => ({ method: watchCall, params: {} });
         const options = { onEvent, signal: end.signal, form: callForm(watchCall) };
-        // The node goes down, and its programs with it.
+        // Ignore errors. If the node goes down, its programs go down with it.
         sendCall(path, watch, options).catch(() => undefined);
         return () => end.abort();
       },

@@ -1,5 +1,6 @@
-// The socket of a node, through which its programs manage its units. Only the user of the cluster reaches it: it
-// lies in a folder that nobody else may enter. What comes from there is checked like any other input.
+// Serves the control socket through which a node's programs manage its units. Only the user who
+// runs the cluster can reach it, because nobody else may enter its directory. Requests are still
+// validated like any other input.
 import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { CallParams, errorMessage, serveCalls } from '@corral/kit';
@@ -39,7 +40,7 @@ const answers: ReadonlyMap<string, Answer> = new Map<string, Answer>([
   ['read-log', ({ logs }, params) => logs.read(unitOf(params), params.wholeNumber('from'))],
 ]);
 
-/** Each change of a unit, until the program leaves. One that reads slowly gets the last state of each unit. */
+/** Streams unit changes until the client disconnects. A slow reader gets only the latest state of each unit. */
 function tellChanges({ units }: NodeControl, _: CallParams, context: CallContext): Promise<void> {
   const { signal, emit, onRead } = context;
   const waiting = new Map<string, UnitStatus>();
@@ -63,7 +64,7 @@ function tellChanges({ units }: NodeControl, _: CallParams, context: CallContext
   });
 }
 
-/** Makes the folder of the socket, which holds nothing else. */
+/** Creates the socket's directory, which must hold nothing else. */
 export function serveControl(control: NodeControl, path: string): Promise<CallServer> {
   mkdirSync(dirname(path), { recursive: true });
   chmodSync(dirname(path), 0o700);

@@ -1,5 +1,5 @@
-// What `systemctl enable` and `disable` do: the links that [Install] asks for, made and removed.
-// (systemctl(1), systemd.unit(5))
+// Implements `systemctl enable` and `disable`, which create and remove the links that [Install]
+// specifies. (systemctl(1), systemd.unit(5))
 import { mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { loadUnit } from './load.js';
@@ -7,26 +7,26 @@ import { isFileName, isThere, linkAt, resolveBelow } from './rooted.js';
 import { expandSpecifiers } from './specifiers.js';
 import type { Unit } from './unit-file.js';
 
-/** Below /run, or below /etc. */
+/** Selects where links go: under /run if `runtime` is set, otherwise under /etc. */
 export type Lasting = { readonly runtime: boolean };
 
-/** A link that was made, or removed where it has no target. */
+/** A link that was created or, if `target` is absent, removed. */
 export type LinkChange = { readonly link: string; readonly target?: string };
 
 export type EnableResult =
   | {
       readonly kind: 'enabled';
-      /** The paths of all links that [Install] asks for. */
+      /** The paths of all links that [Install] specifies. */
       readonly links: readonly string[];
-      /** Without those that were there. */
+      /** The links that were created, excluding those that already existed. */
       readonly made: readonly LinkChange[];
     }
   | { readonly kind: 'skipped'; readonly reason: string };
 
 /**
- * Makes the links of WantedBy=, RequiredBy= and Alias=, below /etc or, with `runtime`, /run; Also=
- * is enabled with it. Links that are there are replaced, as with --force. Throws UnitError for a
- * file that is no unit file.
+ * Creates the links for WantedBy=, RequiredBy= and Alias= under /etc, or under /run with `runtime`,
+ * and enables the units in Also=. Replaces existing links, as --force does. Throws UnitError if the
+ * file is not a valid unit file.
  */
 export function enableUnit(
   root: string,
@@ -66,14 +66,14 @@ export function enableUnit(
   return { kind: 'enabled', links, made };
 }
 
-/** A template is started by nobody; the unit with its DefaultInstance= may be. */
+/** A template cannot be started, so it is enabled under the name of its DefaultInstance=, if it has one. */
 function instanceOf(unit: Unit): string | undefined {
   if (!unit.name.includes('@.')) return unit.name;
   const instance = unit.get('Install', 'DefaultInstance');
   return instance === undefined ? undefined : unit.name.replace('@.', `@${instance}.`);
 }
 
-/** %i and its like; a name with others than these stays as it is. */
+/** Expands specifiers such as %i. A name with an unknown specifier is returned unchanged. */
 function expandName(text: string, unit: string): string {
   try {
     const nowhere = { hostname: '%H', machineId: '%m', bootId: '%b' };
@@ -83,7 +83,7 @@ function expandName(text: string, unit: string): string {
   }
 }
 
-/** False where it is there already. */
+/** Returns false if the link already exists with this target. */
 export function makeLink(root: string, link: string, target: string): boolean {
   const place = resolveBelow(root, link, { followLast: false });
   if (linkAt(place) === target) return false;
@@ -93,14 +93,14 @@ export function makeLink(root: string, link: string, target: string): boolean {
   return true;
 }
 
-/** Removes all links to the unit, whoever made them, but for a mask; gives their paths. */
+/** Removes all links to the unit except a mask, regardless of who created them. Returns their paths. */
 export function disableUnit(root: string, name: string, lasting: Lasting): readonly string[] {
   const links = linksTo(root, name, lasting);
   for (const link of links) rmSync(resolveBelow(root, link, { followLast: false }));
   return links;
 }
 
-/** The links to the unit, but for a mask, sorted. */
+/** Returns the sorted paths of the links to the unit, excluding a mask. */
 export function linksTo(root: string, name: string, lasting: Lasting): readonly string[] {
   const folder = linkFolder(lasting);
   const place = resolveBelow(root, folder);

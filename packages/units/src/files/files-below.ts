@@ -1,4 +1,4 @@
-// The unit files below a root, as systemctl(1) shows and changes them.
+// Lists and modifies the unit files under a root directory, as systemctl(1) does.
 import { lstatSync, readdirSync, rmSync } from 'node:fs';
 import { disableUnit, enableUnit, linkFolder, linksTo, makeLink } from './enable.js';
 import type { Lasting, LinkChange } from './enable.js';
@@ -20,17 +20,17 @@ export type UnitFileState =
   | 'disabled'
   | 'bad';
 
-/** What systemctl(1) does to unit files. All throw UnitError. */
+/** The unit file commands of systemctl(1). All methods throw UnitError. */
 export interface UnitFiles {
   enable(unit: string, lasting: Lasting): Promise<readonly LinkChange[]>;
   disable(unit: string, lasting: Lasting): Promise<readonly LinkChange[]>;
   mask(unit: string, lasting: Lasting): Promise<readonly LinkChange[]>;
   unmask(unit: string, lasting: Lasting): Promise<readonly LinkChange[]>;
-  /** All that are installed, sorted by name. */
+  /** Lists all installed unit files, sorted by name. */
   list(): Promise<readonly { readonly name: string; readonly state: UnitFileState }[]>;
-  /** Undefined where there is no file. */
+  /** Returns undefined if the unit has no file. */
   stateOf(unit: string): Promise<UnitFileState | undefined>;
-  /** The main file, then the drop-ins in the order in which they count; empty where there is none. */
+  /** Returns the main file, then the drop-ins in the order in which they apply. Empty if the unit has no file. */
   textsOf(unit: string): Promise<readonly { readonly path: string; readonly text: string }[]>;
 }
 
@@ -90,7 +90,7 @@ function unmask(root: string, unit: string, lasting: Lasting): readonly LinkChan
   return [{ link }];
 }
 
-/** As UnitFiles.stateOf. (systemctl(1), is-enabled) */
+/** Implements `UnitFiles.stateOf`. (systemctl(1), is-enabled) */
 function stateOf(root: string, unit: string): UnitFileState | undefined {
   const [path] = filesOfUnit(root, unit);
   if (path === undefined) return undefined;

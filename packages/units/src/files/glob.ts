@@ -1,8 +1,8 @@
-// Patterns of paths, looked up below a root. (glob(7))
+// Matches glob patterns against the paths under a root directory. (glob(7))
 import { readdirSync } from 'node:fs';
 import { isThere, resolveBelow } from './rooted.js';
 
-/** Something below `root` has a path like `pattern`. */
+/** Whether any path under `root` matches `pattern`. */
 export function matchesBelow(root: string, pattern: string): boolean {
   const parts = pattern.split('/').filter((part) => part !== '');
   const search = (folder: string, [part, ...rest]: readonly string[]): boolean => {
@@ -23,7 +23,7 @@ function namesLike(root: string, folder: string, part: string): readonly string[
   }
 }
 
-/** For whole names. */
+/** The returned expression must match the entire name. */
 export function patternOf(part: string): RegExp {
   return new RegExp(`^${expression(part)}$`, 'su');
 }

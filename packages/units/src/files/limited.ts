@@ -1,11 +1,15 @@
-// The size limit of the files that a user puts on a node: units, drop-ins, environment files, tables of users.
+// Enforces a size limit on the files that a user puts on a node, such as units, drop-ins,
+// environment files and user databases.
 import { TooLargeError, readLimitedSync } from '@corral/kit';
 import { UnitError } from './unit-file.js';
 
-/** More than the whole environment that Linux passes to a program. */
+/** Larger than the entire environment that Linux passes to a program. */
 const fileBytesMax = 4 * 1024 * 1024;
 
-/** `path` is what an error names. Throws UnitError E_UNIT_FILE above the limit, or the system's error. */
+/**
+ * `path` is the name to show in errors. Throws UnitError E_UNIT_FILE if the file exceeds the limit,
+ * and rethrows system errors.
+ */
 export function readNodeFile(place: string, path: string): Buffer {
   try {
     return readLimitedSync(place, fileBytesMax);

@@ -1,4 +1,5 @@
-// Unit files below a root: search path, masks, templates, drop-ins. (systemd.unit(5))
+// Loads unit files from a root directory, handling the search path, masks, templates and drop-ins.
+// (systemd.unit(5))
 import { lstatSync, mkdirSync, readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
 import { TextEncodingError, decodeText, errorMessage } from '@corral/kit';
@@ -7,12 +8,12 @@ import { isFileName, isThere, linkAt, resolveBelow } from './rooted.js';
 import { Unit, UnitError, parseUnitFile } from './unit-file.js';
 
 export type LoadedUnit =
-  /** `path` is where the main file was found, as seen from the root. */
+  /** `path` is the location of the main file, as seen from inside the root. */
   | { readonly kind: 'loaded'; readonly unit: Unit; readonly path: string }
   | { readonly kind: 'masked' }
   | { readonly kind: 'not-found' };
 
-/** Of equal names the first folder wins. */
+/** If several directories have a file of the same name, the first one wins. */
 export const searchPath = [
   '/etc/systemd/system',
   '/run/systemd/system',
@@ -20,13 +21,13 @@ export const searchPath = [
   '/usr/lib/systemd/system',
 ];
 
-/** Throws UnitError for a file that cannot be read as a unit. */
+/** Throws UnitError if the file cannot be read as a unit. */
 export function loadUnit(root: string, name: string): LoadedUnit {
   try {
     return readUnit(root, name);
   } catch (cause) {
     if (cause instanceof UnitError) throw cause;
-    // A folder, a circle of links, a file without the right to read it.
+    // For example, the path is a directory, a symlink loop or a file without read permission.
     const message = `${name} cannot be read: ${errorMessage(cause)}`;
     throw new UnitError('E_UNIT_FILE', message, { cause });
   }
@@ -50,7 +51,7 @@ function readUnit(root: string, name: string): LoadedUnit {
   return { kind: 'loaded', unit: new Unit(name, assignments, ignored), path: found };
 }
 
-/** Where the main file of a unit lies, and its drop-ins in the order in which they count. */
+/** Returns the path of the unit's main file, followed by its drop-ins in the order in which they apply. */
 export function filesOfUnit(root: string, name: string): readonly string[] {
   if (!isFileName(name)) return [];
   const template = templateOf(name);
@@ -59,7 +60,7 @@ export function filesOfUnit(root: string, name: string): readonly string[] {
   return [found, ...dropIns(root, template === undefined ? [name] : [template, name])];
 }
 
-/** The name of the unit to which a link of Alias= leads; any other name is its own. */
+/** Returns the name of the unit that an Alias= link points to. Any other name is returned unchanged. */
 export function realName(root: string, name: string): string {
   if (!isFileName(name)) return name;
   const found = find(root, name);
@@ -70,7 +71,10 @@ export function realName(root: string, name: string): string {
   return isAlias && find(root, real) !== undefined ? real : name;
 }
 
-/** The text of a unit file or an environment file, whatever editor saved it. `path` is what an error names. */
+/**
+ * Reads a unit file or environment file, in whichever encoding an editor saved it. `path` is the
+ * name to show in errors.
+ */
 export function readText(place: string, path: string): string {
   try {
     return decodeText(readNodeFile(place, path));
@@ -80,12 +84,12 @@ export function readText(place: string, path: string): string {
   }
 }
 
-/** True when a drop-in of this name exists for the unit. */
+/** Whether the unit has a drop-in with this file name. */
 export function hasDropIn(root: string, name: string, dropIn: string): boolean {
   return searchPath.some((path) => isThere(resolveBelow(root, `${path}/${name}.d/${dropIn}`)));
 }
 
-/** The names in `NAME.wants` or `NAME.requires`, over all folders, sorted. */
+/** Returns the sorted unit names in the `NAME.wants` or `NAME.requires` directories of the entire search path. */
 export function linkedUnits(root: string, name: string, kind: 'wants' | 'requires'): string[] {
   const found = new Set<string>();
   for (const path of searchPath) {
@@ -94,7 +98,7 @@ export function linkedUnits(root: string, name: string, kind: 'wants' | 'require
   return [...found].sort();
 }
 
-/** `a@.service` for `a@1.service`; undefined for what is no instance. */
+/** Returns `a@.service` for `a@1.service`, or undefined if `name` is not an instance. */
 function templateOf(name: string): string | undefined {
   const match = /^([^@]+@)(.+)(\.[a-z]+)$/.exec(name);
   return match === null ? undefined : `${match[1] ?? ''}${match[3] ?? ''}`;
@@ -106,7 +110,10 @@ function find(root: string, name: string): string | undefined {
     .find((path) => isThere(resolveBelow(root, path, { followLast: false })));
 }
 
-/** Drop-ins by file name; the higher folder wins, and the instance over its template. */
+/**
+ * Returns the drop-ins sorted by file name. For equal names, an earlier search path directory wins,
+ * and an instance wins over its template.
+ */
 function dropIns(root: string, names: readonly string[]): readonly string[] {
   const byName = new Map<string, string>();
   for (const name of names) {
@@ -128,7 +135,7 @@ function isMask(path: string): boolean {
   return lstatSync(path).isSymbolicLink() && readlinkSync(path) === '/dev/null';
 }
 
-/** Writes a unit file below a root; for the units that a node ships. */
+/** Installs one of the units that ship with a node into its root directory. */
 export function writeUnit(root: string, name: string, text: string): void {
   const path = resolveBelow(root, `/usr/lib/systemd/system/${name}`);
   mkdirSync(dirname(path), { recursive: true });

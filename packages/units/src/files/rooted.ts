@@ -1,14 +1,15 @@
-// Paths below a folder that stands for a root file system: symbolic links are resolved as chroot(2)
-// would, so that no path and no link leads out of it.
+// Resolves paths inside a directory that acts as a root file system. Symbolic links are resolved as
+// under chroot(2), so no path or link can escape the directory.
 import { lstatSync, readlinkSync } from 'node:fs';
 import { join, posix, resolve } from 'node:path';
 
 const linksMax = 40;
 
 /**
- * The place of `path` on this machine. `..` is cleaned first and cannot climb above the root; links
- * on the way stay below the root, absolute ones start at it. The last part is followed only when
- * asked for. Throws when there are too many links. (path_resolution(7))
+ * Returns the host path of `path` inside `root`. `..` is normalized first and cannot climb above
+ * the root. Symbolic links stay inside the root, and absolute ones start from it. The last
+ * component is followed only if `followLast` is set. Throws if there are too many links.
+ * (path_resolution(7))
  */
 export function resolveBelow(
   root: string,
@@ -39,7 +40,7 @@ export function resolveBelow(
   return join(base, ...below);
 }
 
-/** Something is there, be it a link that leads nowhere. */
+/** Whether anything exists at `path`, even a dangling symbolic link. */
 export function isThere(path: string): boolean {
   try {
     lstatSync(path);
@@ -49,7 +50,7 @@ export function isThere(path: string): boolean {
   }
 }
 
-/** False for what is no plain file name: empty, ".", "..", or with a slash or NUL in it. */
+/** Whether `name` is a valid single file name. It must not be empty, "." or "..", or contain a slash or NUL. */
 export function isFileName(name: string): boolean {
   return name !== '' && name !== '.' && name !== '..' && !/[/\0]/.test(name) && name.length < 256;
 }
@@ -58,7 +59,7 @@ function parts(path: string): string[] {
   return path.split('/').filter((part) => part !== '' && part !== '.');
 }
 
-/** Where a link leads; undefined for all else. */
+/** Returns undefined if the path is not a symbolic link. */
 export function linkAt(place: string): string | undefined {
   try {
     return lstatSync(place).isSymbolicLink() ? readlinkSync(place) : undefined;

@@ -9,7 +9,7 @@ export type SpecifierValues = {
   readonly bootId: string;
 };
 
-/** Throws UnitError on a specifier that is not known. */
+/** Throws UnitError for an unknown specifier. */
 export function expandSpecifiers(text: string, values: SpecifierValues, where: string): string {
   const base = values.unit.replace(/\.[a-z]+$/, '');
   const at = base.indexOf('@');
@@ -44,7 +44,7 @@ export function expandSpecifiers(text: string, values: SpecifierValues, where: s
   };
   return text.replace(/%(.?)/gs, (match, letter: string) => {
     const value = table[letter];
-    // Only letters and digits can be specifiers: "20%/1min" stays as it is.
+    // Only letters and digits can be specifiers, so "20%/1min" is left unchanged.
     if (value === undefined && !/[A-Za-z0-9]/.test(letter)) return match;
     if (value === undefined) {
       throw new UnitError('E_UNIT_FILE', `${where}: unknown specifier ${match}`);

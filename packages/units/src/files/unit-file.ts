@@ -1,18 +1,18 @@
-// Unit files as systemd reads them: sections, repeated keys, continuation lines, drop-ins merged
-// by file name, an empty assignment that resets a list. Every value keeps its line.
-// (systemd.syntax(7))
+// Parses unit files as systemd does, including sections, repeated keys, continuation lines,
+// drop-ins merged by file name, and empty assignments that reset a list. Every value keeps its line
+// number. (systemd.syntax(7))
 import { CodedError } from '@corral/kit';
 
 export type UnitErrorCode =
-  /** A file that is wrong. */
+  /** The unit file is invalid. */
   | 'E_UNIT_FILE'
-  /** A text that is no name of a unit. */
+  /** The string is not a valid unit name. */
   | 'E_UNIT_NAME'
-  /** A unit outside of what the supervisor can do. */
+  /** The unit needs a feature that the supervisor does not support. */
   | 'E_UNIT_UNSUPPORTED'
-  /** A start that failed. */
+  /** The unit failed to start. */
   | 'E_UNIT_START'
-  /** The manager of units refuses anything else, or does not answer. */
+  /** The unit manager rejected the request for any other reason, or did not respond. */
   | 'E_UNIT_MANAGER';
 
 export class UnitError extends CodedError<UnitErrorCode> {}
@@ -25,19 +25,19 @@ export type Assignment = {
   readonly line: number;
 };
 
-/** An ignored line of a file, without the file's name. */
+/** Describes an ignored line of a unit file, without the file name. */
 type Remark = {
   readonly line: number;
   readonly message: string;
   readonly key?: string;
 };
 
-/** `warning` begins with file and line; it has a remark where every systemd ignores the same. */
+/** `warning` starts with the file and line. `ignoredLine` is set if every systemd version ignores the line too. */
 export type OnIgnored = (warning: string, remark?: Remark) => void;
 
 /**
- * The assignments of one file, in order. Lines that systemd ignores are ignored, and reported with file and line.
- * Throws UnitError for a line that begins as a section and is none.
+ * Returns the assignments of one file, in order. Skips the lines that systemd ignores, and reports
+ * them with their file and line. Throws UnitError for a malformed section header.
  */
 export function parseUnitFile(
   text: string,
@@ -53,7 +53,7 @@ export function parseUnitFile(
     if (line === '' || line.startsWith('#') || line.startsWith(';')) continue;
     const before: string[] = [];
     while (continues(line)) {
-      // The backslash and the end of line become one blank; comments between are left out.
+      // The backslash and newline become one space. Comment lines in between are skipped.
       before.push(line.slice(0, -1));
       do i += 1;
       while (i < lines.length && /^\s*[#;]/.test(lines[i] ?? ''));
@@ -79,23 +79,23 @@ export function parseUnitFile(
   return found;
 }
 
-/** A hint where the value before may have been meant to go on. */
+/** Returns a hint if the previous value may have been meant to continue on this line. */
 export function perhapsContinued(before: Assignment | undefined): string {
   return before === undefined || !/^(Exec|Environment)/.test(before.key)
     ? ''
     : '. The previous line may be missing a trailing \\';
 }
 
-/** An odd number of backslashes at the very end: the last one is not escaped itself. */
+/** Whether the line ends with an unescaped backslash, that is, with an odd number of them. */
 function continues(line: string): boolean {
   return line.endsWith('\\') && (/(?<!\\)\\+$/.exec(line)?.[0].length ?? 0) % 2 === 1;
 }
 
-/** A unit with its drop-ins: later scalars win, lists add up, an empty value resets a list. */
+/** A unit merged with its drop-ins. Later scalars win, lists accumulate, and an empty value resets a list. */
 export class Unit {
   readonly name: string;
   readonly assignments: readonly Assignment[];
-  /** Lines of its files that were ignored. */
+  /** Warnings about ignored lines in the unit's files. */
   readonly ignored: readonly string[];
   /** The values since the last reset, by section and key. */
   readonly #values = new Map<string, Map<string, Assignment[]>>();
@@ -114,7 +114,7 @@ export class Unit {
     }
   }
 
-  /** The last value; undefined when it is not set. */
+  /** Returns the last value, or undefined if the option is not set. */
   get(section: string, key: string): string | undefined {
     return this.list(section, key).at(-1)?.value;
   }
@@ -124,13 +124,13 @@ export class Unit {
     return this.#values.get(section)?.get(key) ?? [];
   }
 
-  /** Words of a list option such as After= or WantedBy=. */
+  /** Returns the space-separated entries of a list option such as After= or WantedBy=. */
   names(section: string, key: string): readonly string[] {
     return this.list(section, key).flatMap(({ value }) => value.split(/\s+/));
   }
 }
 
-/** systemd's booleans. */
+/** Parses a boolean in systemd's syntax. */
 export function parseBoolean(text: string | undefined): boolean | undefined {
   if (text === undefined) return undefined;
   if (['1', 'yes', 'y', 'true', 't', 'on'].includes(text.toLowerCase())) return true;
@@ -139,7 +139,7 @@ export function parseBoolean(text: string | undefined): boolean | undefined {
 }
 
 const unitsMs: readonly (readonly [RegExp, number])[] = [
-  // Both signs for micro: that of keyboards, and the Greek letter.
+  // Accept both the micro sign found on keyboards and the Greek letter mu.
   [/^(us|usec|\u00b5s|\u03bcs)$/, 0.001],
   [/^(ms|msec)$/, 1],
   [/^(s|sec|second|seconds)$/, 1_000],
@@ -151,7 +151,7 @@ const unitsMs: readonly (readonly [RegExp, number])[] = [
   [/^(y|year|years)$/, 31_557_600_000],
 ];
 
-/** A time span in milliseconds: numbers with units, which add up. (systemd.time(7)) */
+/** Parses a time span, which is a sum of numbers with units, into milliseconds. (systemd.time(7)) */
 export function parseTimeSpan(text: string, unitMs = 1_000): number | undefined {
   const trimmed = text.trim();
   if (trimmed === 'infinity') return Infinity;

@@ -1,4 +1,4 @@
-// The options of a unit without a process of its own, as the readers of its kind get them.
+// Helpers for parsing the options of passive units, which run no process of their own.
 import type { Assignment, Unit } from '../files/unit-file.js';
 import { isUnitName, typeOf } from '../files/unit-name.js';
 import type { OptionValues } from '../options/option-values.js';
@@ -6,14 +6,14 @@ import type { OptionValues } from '../options/option-values.js';
 export type KindOptions = {
   readonly unit: Unit;
   readonly values: OptionValues;
-  /** Fills in %-specifiers; `location` is what an error names. */
+  /** Expands %-specifiers. `location` is shown in errors. */
   readonly expand: (text: string, where?: string) => string;
   readonly onIgnored: (warning: string) => void;
 };
 
 /**
- * Collects what `read` makes of those options of a section that are in `names`, but for undefined. An empty value
- * of any of them takes back all that came before.
+ * Applies `read` to each option of `section` that is a key of `names`, and collects the results
+ * other than undefined. An empty value for any of these options discards all earlier results.
  */
 export function readList<T>(
   { unit }: KindOptions,
@@ -31,7 +31,7 @@ export function readList<T>(
   return found;
 }
 
-/** Which unit a timer, a path or a socket starts: what the option names, or else the service of its name. */
+/** Returns the unit that a timer, path or socket unit starts. Defaults to the service of the same name. */
 export function triggeredName(
   { unit, expand, onIgnored }: KindOptions,
   section: string,

@@ -1,6 +1,7 @@
-// Sockets that listen and are not read: connections and datagrams wait in the kernel for the service that
-// gets the socket. Node itself accepts whatever comes to a socket that it listens on, so another process
-// opens it, hands it over before it reads anything, and is gone.
+// Opens listening sockets without reading from them, so that connections and datagrams wait in the
+// kernel for the service that receives the socket. Node accepts every connection on a socket that
+// it listens on. A helper process therefore opens the socket, passes it back before reading
+// anything, and exits.
 import { spawn } from 'node:child_process';
 import type { SpawnOptions } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -8,19 +9,19 @@ import { fstatSync, readFileSync } from 'node:fs';
 
 export type ListeningSocket = {
   readonly kind: 'tcp' | 'udp' | 'unix';
-  /** In this process, blocking as programs expect it. */
+  /** The descriptor in this process. It is in blocking mode, as programs expect. */
   readonly fd: number;
-  /** By which the kernel lists it. */
+  /** Identifies the socket in the kernel's /proc/net tables. */
   readonly inode: number;
   close(): void;
 };
 
 type Opening =
   | { readonly kind: 'tcp' | 'udp'; readonly host: string; readonly port: number }
-  /** It is made in this folder under a name that nobody else has. */
+  /** The socket is created in `dir`, under a `name` that must be unique. */
   | { readonly kind: 'unix'; readonly folder: string; readonly name: string };
 
-/** A text, so that it runs wherever the supervisor has been bundled. */
+/** Kept as a string so that it runs no matter how the supervisor is bundled. */
 const script = `
 const { kind, host, port, name, backlog } = JSON.parse(process.argv[1]);
 const fail = ({ code }) => process.send({ code }, () => process.exit());
@@ -38,14 +39,14 @@ if (kind === 'udp') {
   server.listen({ ...where, backlog, exclusive: true }, () => give(server._handle));
 }`;
 
-/** What Node makes of a socket that it gets from another process. */
+/** The handle that Node creates for a socket received from another process. */
 type Handle = { readonly fd: number; close(): void };
 
 export function uniqueName(): string {
   return `.corral-${randomUUID().slice(0, 8)}`;
 }
 
-/** Rejects with the code of the system's error. */
+/** Rejects with an error whose message is the system error code. */
 export async function openSocket(opening: Opening, backlog: number): Promise<ListeningSocket> {
   const handle = await receive(opening, backlog);
   await unblock(handle.fd);
@@ -70,7 +71,8 @@ function receive(opening: Opening, backlog: number): Promise<Handle> {
     });
     const exited = new Promise((resolve) => child.once('exit', resolve));
     child.on('error', reject);
-    // All messages have come; until it is gone, it has the socket, too.
+    // All messages have arrived. Wait for the helper to exit, because it holds the socket too until
+    // then.
     child.on('disconnect', () => {
       void exited.then(() => {
         if (received === undefined) reject(new Error('the helper process did not return a socket'));
@@ -80,7 +82,7 @@ function receive(opening: Opening, backlog: number): Promise<Handle> {
   });
 }
 
-/** Whoever starts a program lets its stdin block, and with it the socket itself. */
+/** Spawning a process puts its stdin into blocking mode. The mode belongs to the socket, so it applies here too. */
 function unblock(fd: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const child = spawn('/bin/sh', ['-c', ':'], { stdio: [fd, 'ignore', 'ignore'] });
@@ -89,7 +91,7 @@ function unblock(fd: number): Promise<void> {
   });
 }
 
-/** Whether somebody waits at a socket that nobody reads, as the kernel lists it. (proc(5), /proc/net) */
+/** Whether the kernel reports pending connections or data on any of the sockets. (proc(5), /proc/net) */
 export function hasTraffic(sockets: readonly ListeningSocket[]): boolean {
   const tables = new Map<string, readonly (readonly string[])[]>();
   return sockets.some(({ kind, inode }) => {
@@ -104,18 +106,18 @@ function readTable(kind: ListeningSocket['kind']): readonly (readonly string[])[
     const lines = readFileSync(`/proc/net/${kind}`, 'utf8').split('\n').slice(1);
     return lines.map((line) => line.trim().split(/\s+/));
   } catch {
-    // This process has too many files open, perhaps; the next look may find them.
+    // This process may have too many open files. The next poll can still succeed.
     return [];
   }
 }
 
-/** Its queue has connections, or bytes: the second part of tx_queue:rx_queue. */
+/** Whether the receive queue holds connections or bytes. It is the second part of tx_queue:rx_queue. */
 function isFilled(rows: readonly (readonly string[])[], inode: string): boolean {
   const queues = rows.find((row) => row[9] === inode)?.[4] ?? '';
   return /:0*[1-9A-F]/i.test(queues);
 }
 
-/** A connection that nobody has accepted has the path of the socket, and is still connecting (02). */
+/** An unaccepted connection is listed with the socket's path, in the connecting state (02). */
 function isDialled(rows: readonly (readonly string[])[], inode: string): boolean {
   const path = rows.find((row) => row[6] === inode)?.[7];
   return rows.some((row) => row[5] === '02' && row[7] === path && row[6] !== inode);

@@ -1,4 +1,4 @@
-// The kinds of units that run no process of their own, by the type in their names.
+// Maps each type of passive unit, which runs no process of its own, to its parser.
 import { expandSpecifiers } from '../files/specifiers.js';
 import type { SpecifierValues } from '../files/specifiers.js';
 import type { Unit } from '../files/unit-file.js';
@@ -21,8 +21,8 @@ export const passiveKinds: ReadonlyMap<string, (options: KindOptions) => Passive
 );
 
 /**
- * Undefined for other units. Throws UnitError when the unit cannot do what it says; tells what of it is
- * ignored.
+ * Returns undefined if the unit is not passive. Reports ignored options to `onIgnored`, and throws
+ * UnitError if the unit cannot work as configured.
  */
 export function readPassive(
   unit: Unit,
@@ -38,7 +38,7 @@ export function readPassive(
   return read({ unit, values, expand, onIgnored });
 }
 
-/** What a target wants and needs is started with it; besides that it is only there. */
+/** A target watches nothing. It only pulls in the units that it wants and requires. */
 function watchNothing({ state }: WatchParts): Watch {
   return {
     begin: () => {

@@ -1,4 +1,4 @@
-// A unit without a process of its own: it is active, and may watch for something meanwhile.
+// A unit that runs no process of its own, but may watch for events while it is active.
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { JobResult, Trigger } from '../manager/unit-manager.js';
@@ -7,56 +7,55 @@ import { ServiceState } from '../services/service-state.js';
 import type { OnServiceChange } from '../services/service-state.js';
 import type { RunningUnit } from './running-unit.js';
 
-/** When a unit was up last; timers count from there. All on the clock that never steps back. */
+/** When a unit last started and stopped. Timers count from these times, which are on the monotonic clock. */
 export type Activity = {
   readonly isUp: boolean;
-  /** How often it came up. */
+  /** How many times the unit has started. */
   readonly count: number;
-  /** Undefined where it has not happened since the boot. */
+  /** Undefined if this has not happened since boot. */
   readonly begunAt: number | undefined;
   readonly endedAt: number | undefined;
 };
 
-/** The unit that a timer, a path or a socket starts, as far as that matters to them. */
+/** The unit that a timer, path or socket unit starts, as seen by the triggering unit. */
 export interface Triggered {
   readonly name: string;
   readonly activity: Activity;
-  /** Why it cannot come up, once that has turned out: after a start that was refused. Never rejects. */
+  /** Starts the unit. If the start is refused, resolves with the reason why the unit cannot run. Never rejects. */
   start(): Promise<string | undefined>;
-  /** Calls back when its state may be another, until the function that it returns is called. */
+  /** Calls `listener` whenever the unit's state may have changed. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
 }
 
-/** What a watch finds around it. */
+/** The dependencies of a `Watcher`. */
 export type WatchParts = {
   readonly name: string;
   readonly state: ServiceState;
   readonly triggered: Triggered;
   readonly root: string;
   readonly clock: Clock;
-  /** On the clock. */
+  /** The boot time on `clock`. */
   readonly bootedAt: number;
   readonly machineId: string;
-  /** Of the node. */
+  /** The node's IP address. */
   readonly address: string | undefined;
 };
 
 export type PassiveUnitFile = {
-  /** The unit that it starts. */
+  /** The name of the unit to start. */
   readonly triggers?: string;
   readonly watch: (parts: WatchParts) => Watch;
 };
 
-/** What a unit does while it is active. It tells its sub-states itself. */
+/** The behavior of a passive unit while it is active. The watcher sets the unit's sub-states itself. */
 export interface Watch {
-  /** Rejects where it cannot: the unit has failed. */
+  /** A rejection puts the unit into the failed state. */
   begin(): Promise<void>;
-  /** Nothing happens any more. */
   end(): void;
-  /** Nothing happens while the node stands still; what was missed counts afterwards. */
+  /** Suspends the watcher while the node is paused. Missed events take effect after `resume`. */
   pause(): void;
   goOn(): void;
-  /** Only timers know them. */
+  /** Set only by timers. */
   readonly times?: Omit<Trigger, 'unit'>;
   readonly passed?: readonly PassedSocket[] | undefined;
 }
@@ -66,7 +65,7 @@ type PassiveUnitOptions = {
   readonly triggers: string | undefined;
   readonly watch: (state: ServiceState) => Watch;
   readonly clock: Clock;
-  /** The unit's own log. */
+  /** The unit's log. */
   readonly journal: Logger;
   readonly onChange: OnServiceChange;
 };
@@ -125,7 +124,7 @@ export class PassiveUnit implements RunningUnit {
 
   async #stop(): Promise<void> {
     const { name, journal } = this.#options;
-    // What it opens meanwhile has to be closed.
+    // Wait for a pending start, so that anything it opens gets closed.
     await this.#beginning.catch(() => undefined);
     const wasActive = this.state.active === 'active';
     this.#watch.end();
@@ -137,7 +136,7 @@ export class PassiveUnit implements RunningUnit {
     return this.stop();
   }
 
-  /** There is nothing to read anew. */
+  /** Passive units have nothing to reload. */
   reload(): Promise<JobResult> {
     return Promise.resolve('failed');
   }

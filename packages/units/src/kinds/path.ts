@@ -1,4 +1,5 @@
-// Path units: what their options say, and what happens to their paths, as the node sees them. (systemd.path(5))
+// Path units. Parses their options and polls their paths, as seen from inside the node.
+// (systemd.path(5))
 import { lstatSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { placeOf } from '../conditions/conditions.js';
@@ -12,7 +13,7 @@ import { PollingWatch } from './polling-watch.js';
 import type { PolledEvents } from './polling-watch.js';
 
 type WatchedPath = {
-  /** The last two are changes; the others are states, which count whenever they are so. */
+  /** `changed` and `modified` fire once per change. The others are states, which fire for as long as they hold. */
   readonly event: 'exists' | 'exists-glob' | 'not-empty' | 'changed' | 'modified';
   readonly path: string;
 };
@@ -46,14 +47,14 @@ export function readPath(options: KindOptions): PassiveUnitFile {
   };
 }
 
-/** How a path was when it was looked at last, and when it was quiet last. */
+/** A path's fingerprint at the last poll, and the last one that was stable. */
 type Seen = { last: string; quiet: string };
 
 class PathEvents implements PolledEvents {
   readonly waiting = 'waiting';
   readonly lookMs = 200;
   readonly #paths: readonly WatchedPath[];
-  /** For folders that are made before they are watched. */
+  /** If set, watched directories are first created with this mode. */
   readonly #folderMode: number | undefined;
   readonly #root: string;
   readonly #seen = new Map<WatchedPath, Seen>();
@@ -72,7 +73,7 @@ class PathEvents implements PolledEvents {
     }
   }
 
-  /** Changes count from now on. */
+  /** Only changes after this call count. */
   reset(): void {
     for (const path of this.#paths) {
       const now = this.#print(path);
@@ -81,7 +82,7 @@ class PathEvents implements PolledEvents {
   }
 
   happen(): boolean {
-    // All are looked at: each change counts once.
+    // Check every path without short-circuiting, so that each change fires only once.
     return this.#paths.filter((path) => this.#happens(path)).length > 0;
   }
 
@@ -89,7 +90,7 @@ class PathEvents implements PolledEvents {
     return this.#paths.some((path) => isState(path) && this.#happens(path));
   }
 
-  /** A path that leads in a circle is not there. */
+  /** A path with a symlink loop counts as missing. */
   #happens(watched: WatchedPath): boolean {
     try {
       return this.#isSo(watched);
@@ -115,7 +116,7 @@ class PathEvents implements PolledEvents {
     }
   }
 
-  /** A file that is being written has changed when that is over: when two looks find the same. */
+  /** A file that is being written counts as changed only once two consecutive polls see the same fingerprint. */
   #differs(watched: WatchedPath): boolean {
     const now = this.#print(watched);
     const { last, quiet } = this.#seen.get(watched) ?? { last: now, quiet: now };
@@ -124,7 +125,7 @@ class PathEvents implements PolledEvents {
     return isQuiet && now !== quiet;
   }
 
-  /** It differs when the file, or one directly in the folder, is another one or was changed. */
+  /** The fingerprint changes when the file, or a direct child of the directory, is replaced or modified. */
   #print(watched: WatchedPath): string {
     if (isState(watched)) return '';
     try {

@@ -1,25 +1,28 @@
-// An active unit that looks for something again and again, and starts its unit when that has happened. While that
-// runs it does not look.
+// Polls for an event on behalf of an active unit, and starts the triggered unit when the event
+// occurs. Polling is suspended while the triggered unit runs.
 import type { Timer } from '@corral/kit';
 import type { PassedSocket } from '../services/command-builder.js';
 import type { Watch, WatchParts } from './passive-unit.js';
 
 export interface PolledEvents {
-  /** The sub-state of the unit that looks for them. */
+  /** The unit's sub-state while it is polling. */
   readonly waiting: 'waiting' | 'listening';
   readonly lookMs: number;
   readonly passed?: readonly PassedSocket[];
-  /** Before the first look. Throws where there can be none: the unit has failed. */
+  /** Called before the first poll. Throwing puts the unit into the failed state. */
   open(): void | Promise<void>;
   close?(): void;
-  /** Changes until now do not count. */
+  /** Discards the changes that have happened so far. */
   reset?(): void;
   happen(): boolean;
-  /** False where they do not happen again at once, after a start that was refused. */
+  /** Called after a rejected start. Returns false if the event would not fire again immediately. */
   persist?(): boolean;
 }
 
-/** Of all time, at most one part in this many goes into looks that take long. */
+/**
+ * The delay after a slow poll is this multiple of its duration, so that polling takes only a small
+ * share of the time.
+ */
 const costShare = 20;
 
 export class PollingWatch implements Watch {
@@ -98,7 +101,7 @@ export class PollingWatch implements Watch {
       this.#wait();
       return;
     }
-    // It would be started again and again.
+    // Fail, because the event would otherwise trigger the start over and over.
     this.end();
     state.set('failed', 'failed', { result: 'resources', reason: refusal });
   }

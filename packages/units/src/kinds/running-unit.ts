@@ -1,26 +1,26 @@
-// A unit that was started, of whatever kind: what the supervisor asks of it.
+// The interface through which the supervisor controls a started unit of any type.
 import type { JobResult, Trigger } from '../manager/unit-manager.js';
 import type { PassedSocket } from '../services/command-builder.js';
 import type { ServiceState } from '../services/service-state.js';
 
 export interface RunningUnit {
   readonly state: ServiceState;
-  /** Its main process: on this machine, and as the node numbers it. */
+  /** The main process ID on the host. `pidInside` is the same process's ID inside the node. */
   readonly pid: number | undefined;
   readonly pidInside: number | undefined;
-  /** A stop goes on; a start that comes now waits for its end. */
+  /** True while a stop is in progress. A new start waits for it to finish. */
   readonly isStopping: boolean;
-  /** What it starts when something happens. */
+  /** The unit that this one starts when its event occurs. */
   readonly trigger?: Trigger | undefined;
-  /** What its service gets. */
+  /** The sockets to pass to the triggered service. */
   readonly passed?: readonly PassedSocket[] | undefined;
-  /** Resolves when the unit is active, or is not. */
+  /** Resolves once the unit has become active, or has failed to. */
   start(): Promise<JobResult>;
   stop(): Promise<void>;
-  /** At once; it stays down. */
+  /** Stops the unit immediately, without restarting it. */
   kill(): Promise<void>;
   reload(): Promise<JobResult>;
   resetFailed(): void;
-  /** The node stands still, or goes on. */
+  /** Pauses or resumes the unit together with its node. */
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void;
 }

@@ -1,5 +1,6 @@
-// Socket units: what their options say, and their sockets while they are active. The service gets the sockets
-// themselves; they stay open while it is down, and whoever comes meanwhile waits. (systemd.socket(5))
+// Socket units. Parses their options and holds their sockets while they are active. The service
+// receives the sockets themselves. They stay open while it is down, and clients wait in the
+// meantime. (systemd.socket(5))
 import { chmodSync, chownSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { errorMessage } from '@corral/kit';
@@ -19,14 +20,14 @@ import type { PolledEvents } from './polling-watch.js';
 type SocketAddress = { readonly where: string; readonly text: string } & (
   | {
       readonly kind: 'tcp' | 'udp';
-      /** As it is written; undefined for any. */
+      /** The host as written in the unit file. Undefined means any address. */
       readonly host: string | undefined;
       readonly port: number;
     }
   | { readonly kind: 'unix'; readonly path: string }
 );
 
-/** Each with the reason where no node of plain processes can listen to it. */
+/** The Listen… options. A value is the reason why process nodes do not support that option. */
 const listenOptions: Readonly<Record<string, string | undefined>> = {
   ListenStream: undefined,
   ListenDatagram: undefined,
@@ -50,7 +51,7 @@ type SocketOptions = {
   readonly isRemovedOnStop: boolean;
 };
 
-/** A program inside of a node is started by sh, which knows files with one digit. */
+/** Programs inside a node are started by sh, which supports only single-digit file descriptors. */
 const socketsMax = 6;
 
 export function readSocket(options: KindOptions): PassiveUnitFile {
@@ -162,7 +163,7 @@ class SocketEvents implements PolledEvents {
       try {
         rmSync(resolveBelow(this.#parts.root, address.path, { followLast: false }));
       } catch {
-        // Somebody else removed it, or put something else there.
+        // Another process removed or replaced the socket file.
       }
     }
   }
@@ -196,7 +197,7 @@ class SocketEvents implements PolledEvents {
     const made = join(folder, name);
     try {
       chmodSync(made, mode);
-      // Anybody else has one id, for all users of the node.
+      // Only root can change the owner. Otherwise all users of the node share one ID.
       if ((user ?? group) !== undefined && process.geteuid?.() === 0) {
         const { uid, gid } = findAccount(root, user, group);
         chownSync(made, uid, gid);
@@ -222,7 +223,10 @@ function reasonOf(code: string): string {
   }
 }
 
-/** Any address, and the machine's own loopback, mean that of the node. Throws UnitError for others. */
+/**
+ * Maps wildcard and loopback addresses to the node's address. Throws UnitError for an address that
+ * is not the node's.
+ */
 function hostOn(
   node: string | undefined,
   { host, text, where }: SocketAddress & { readonly kind: 'tcp' | 'udp' },

@@ -1,5 +1,5 @@
-// Timers: what their options say; and an active one, which waits, starts its unit, and counts anew when that has
-// ended. The sub-states are systemd's: waiting, running, elapsed. (systemd.timer(5))
+// Timer units. An active timer waits, starts its unit, and is rescheduled when that unit stops. The
+// sub-states are systemd's: waiting, running and elapsed. (systemd.timer(5))
 import { createHash } from 'node:crypto';
 import { mkdirSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -24,7 +24,7 @@ type Elapse =
 type Timer = {
   readonly elapses: readonly Elapse[];
   readonly randomMs: number;
-  /** The same delay each time. */
+  /** Whether the random delay is the same every time. */
   readonly isDelayFixed: boolean;
   readonly isPersistent: boolean;
   readonly remainsAfterElapse: boolean;
@@ -57,7 +57,7 @@ export function readTimer(options: KindOptions): PassiveUnitFile {
   }
   const timer: Timer = {
     elapses,
-    // It elapses when it should, which is within any AccuracySec=.
+    // AccuracySec= is not read, because elapsing on time satisfies any accuracy.
     randomMs: values.span([['Timer', 'RandomizedDelaySec']], 0),
     isDelayFixed: values.isSet('FixedRandomDelay', false, 'Timer'),
     isPersistent: values.isSet('Persistent', false, 'Timer'),
@@ -80,12 +80,15 @@ function readElapse({ key, value }: Assignment): Elapse | undefined {
   return ms === undefined ? undefined : { base, ms };
 }
 
-/** On the clock, and since the Unix epoch; the first is -Infinity for what was before this boot. */
+/** `now` is on the monotonic clock, and is -Infinity for times before this boot. `wall` is since the Unix epoch. */
 type Moment = { readonly now: number; readonly wall: number };
 
-/** The wall clock can be set, and stands still for nobody: it is looked at again this often. */
+/**
+ * The wall clock can be set, and it keeps running during a pause, so calendar timers recheck it at
+ * this interval.
+ */
 const lookMs = 60_000;
-/** A timer of no time at all keeps no machine busy. */
+/** Keeps a timer with a zero interval from busy-looping. */
 const pauseMs = 100;
 
 class TimerWatch implements Watch {
@@ -93,9 +96,9 @@ class TimerWatch implements Watch {
   readonly #parts: WatchParts;
   #begun: Moment;
   #last: Moment | undefined;
-  /** What elapsed once and does not come again. */
+  /** The one-shot elapses that have already fired. */
   readonly #over = new Set<Elapse>();
-  /** Where it elapses next, by either clock. */
+  /** The next elapse on each clock. The earlier one fires. */
   #next: { readonly now: number; readonly wall: number } = { now: Infinity, wall: Infinity };
   #alarm: ClockTimer | undefined;
   #stopListening: () => void = () => undefined;
@@ -138,7 +141,7 @@ class TimerWatch implements Watch {
     return { now: clock.now(), wall: clock.wallTime() };
   }
 
-  /** Its unit came up or went down, perhaps by itself. */
+  /** Called when the triggered unit starts or stops, possibly independently of this timer. */
   #onTriggered(): void {
     const { state, triggered } = this.#parts;
     if (state.active !== 'active') return;
@@ -171,7 +174,7 @@ class TimerWatch implements Watch {
     state.set('inactive', 'dead', { reason: 'it has elapsed' });
   }
 
-  /** When a time of its list comes next; neither where it does not. */
+  /** Returns when `elapse` is next due, or an empty object if it is not due again. */
   #timeOf(elapse: Elapse, { now }: Moment): Partial<Moment> {
     const { triggered, bootedAt, root } = this.#parts;
     if (this.#over.has(elapse)) return {};
@@ -226,7 +229,7 @@ class TimerWatch implements Watch {
     try {
       if (this.#timer.isPersistent) this.#writeStamp(this.#last.wall);
     } catch {
-      // A full disk, perhaps: this time counts again after the next boot.
+      // The disk may be full. The only effect is that this elapse repeats after the next boot.
     }
     state.set('active', 'running', { reason: undefined });
     const onEnd = (): void => {
@@ -240,7 +243,7 @@ class TimerWatch implements Watch {
     return resolveBelow(this.#parts.root, path);
   }
 
-  /** When it elapsed before this boot, or was active for the first time. */
+  /** Returns the last elapse before this boot, or else the time of the timer's first activation. */
   #readStamp(): Moment {
     const { wall } = this.#begun;
     if (!isThere(this.#stamp)) this.#writeStamp(wall);

@@ -1,7 +1,7 @@
-// What systemctl(1) says about units, as states. Pure.
+// Parses the output of systemctl(1) into unit states. Pure.
 import type { ActiveState, LoadState, UnitStatus } from './unit-manager.js';
 
-/** Each active state with the time at which it began. */
+/** For each active state, the property that holds the time at which the unit entered it. */
 export const beginnings: Readonly<Record<ActiveState, string>> = {
   active: 'ActiveEnterTimestamp',
   reloading: 'ActiveEnterTimestamp',
@@ -25,7 +25,7 @@ export const shownProperties = [
   ...new Set(Object.values(beginnings)),
 ].join(',');
 
-/** The output of `systemctl show --timestamp=unix`: KEY=VALUE, and an empty line between units. */
+/** Parses `systemctl show --timestamp=unix`, which prints KEY=VALUE lines with an empty line between units. */
 export function readStatuses(output: string): readonly UnitStatus[] {
   return output
     .trim()
@@ -57,7 +57,10 @@ export function readStatuses(output: string): readonly UnitStatus[] {
     });
 }
 
-/** The output of `systemctl list-units --plain --no-legend`: names, each with "loaded active running". */
+/**
+ * Parses `systemctl list-units --plain --no-legend` into a map from unit name to states such as
+ * "loaded active running".
+ */
 export function readList(output: string): ReadonlyMap<string, string> {
   const rows = output.split('\n').map((line) => line.trim().split(/ +/));
   return new Map(

@@ -1,5 +1,5 @@
-// systemd as a manager of units, through its program systemctl(1): on this machine, or wherever `run`
-// runs programs.
+// A `UnitManager` that drives systemd through systemctl(1), on this machine or wherever `run`
+// executes programs.
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { UnitError } from '../files/unit-file.js';
@@ -21,7 +21,8 @@ export function systemctlUnits(run: Run = runProgram, clock: Clock = systemClock
     },
 
     async enable(unit, { runtime }) {
-      // As EnableUnitFiles: links only, replacing others; the reload comes once, at the end.
+      // Like EnableUnitFiles, only create links, replacing existing ones. The caller reloads once
+      // at the end.
       const flags = ['--no-reload', '--quiet', '--force', ...(runtime ? ['--runtime'] : [])];
       check(await ask(...flags, 'enable', '--', unit), 'E_UNIT_FILE');
     },
@@ -35,7 +36,7 @@ export function systemctlUnits(run: Run = runProgram, clock: Clock = systemClock
       const path = pathOf(unit);
       check(await run('sh', ['-c', writeFile, 'sh', path], { input: text }), 'E_UNIT_FILE');
       try {
-        // By its path a unit is linked also where it has no [Install].
+        // Enabling by path links the unit even if it has no [Install] section.
         await units.enable(path, { runtime: true });
       } catch (error) {
         await run('rm', ['-f', '--', path]);
@@ -68,7 +69,7 @@ export function systemctlUnits(run: Run = runProgram, clock: Clock = systemClock
       const shown = await ask(...words, 'show', '--', ...(names ?? ['*']));
       check(shown);
       const statuses = readStatuses(shown.output);
-      // An alias is told under the name that was asked for.
+      // Report an alias under the requested name.
       return statuses.map((status, i) => ({ ...status, name: names?.[i] ?? status.name }));
     },
 
@@ -81,10 +82,10 @@ export function systemctlUnits(run: Run = runProgram, clock: Clock = systemClock
   return units;
 }
 
-/** What Node gives a program as stdin is a socket, which cannot be opened again by its name. */
+/** Copies stdin with cat. Node passes stdin as a socket, which cannot be reopened by path. */
 const writeFile = 'umask 022 && mkdir -p "${1%/*}" && rm -f "$1" && cat >"$1"';
 
-/** Where fleet keeps its units, too. */
+/** The same location that fleet uses for its units. */
 function pathOf(unit: string): string {
   checkUnitName(unit);
   return `/run/fleet/units/${unit}`;
@@ -94,14 +95,14 @@ function check({ code, output }: Finished, error: UnitErrorCode = 'E_UNIT_MANAGE
   if (code !== 0) throw new UnitError(error, lastLine(output));
 }
 
-/** Nothing is to be done for a unit that systemd does not have. */
+/** Tolerates the failure if systemd does not have the unit, because there is nothing to do. */
 function checkUnlessAbsent(finished: Finished): void {
   if (!/not loaded|does not exist/.test(finished.output)) check(finished);
 }
 
 /**
- * The result of a job from systemctl's words (systemctl.c, bus-wait-for-jobs.c). What is no result
- * but a refusal of the manager (no such unit, a masked one) is an error.
+ * Derives the job result from systemctl's output (systemctl.c, bus-wait-for-jobs.c). Throws if the
+ * manager rejected the job instead, as it does for a missing or masked unit.
  */
 function jobResult({ code, output }: Finished): string {
   if (/^Job for .* (failed|.*core dump)/m.test(output)) return 'failed';
@@ -112,10 +113,10 @@ function jobResult({ code, output }: Finished): string {
   throw new UnitError('E_UNIT_MANAGER', lastLine(output), { details: { code } });
 }
 
-/** fleet asked as often. */
+/** The same interval that fleet used. */
 const watchMs = 1_000;
 
-/** Tells changes as UnitManager.onChange does: systemctl can only be asked. */
+/** Implements `UnitManager.onChange` by polling, because systemctl cannot push changes. */
 async function watch(
   units: UnitManager,
   ask: Ask,
@@ -132,7 +133,7 @@ async function watch(
     if (!signal.aborted) listener(unit);
   };
   while (!signal.aborted) {
-    // systemd does not answer while it reads its files anew or goes down; the next time tells all.
+    // systemd does not respond while it is reloading or shutting down. The next poll catches up.
     (await differing(units, ask, known).catch(() => [])).forEach(tell);
     await clock.sleep(watchMs, { signal }).catch(() => undefined);
   }
@@ -143,12 +144,12 @@ async function differing(
   ask: Ask,
   known: ReadonlyMap<string, string>,
 ): Promise<readonly UnitStatus[]> {
-  // A list of all units costs systemd much less than all that it knows about them.
+  // Listing all units is much cheaper for systemd than showing all their properties.
   const listed = await ask('--all', '--plain', '--no-legend', 'list-units');
   check(listed);
   const now = readList(listed.output);
   const changed = [...now.keys()].filter((name) => now.get(name) !== known.get(name));
-  // systemd forgets units that are down: they may still have a file.
+  // systemd drops inactive units from the list, although they may still have a file.
   const forgotten = [...known.keys()].filter(
     (name) => !now.has(name) && known.get(name) !== absent,
   );

@@ -1,55 +1,62 @@
-// What any manager of units can do: systemd, or the supervisor of a node that has none. Words for states,
-// jobs and commands are systemd's. (systemctl(1), org.freedesktop.systemd1(5))
+// The interface of a unit manager, which is either systemd or the supervisor of a node without it.
+// The names of states, jobs and commands are systemd's. (systemctl(1), org.freedesktop.systemd1(5))
 
-/** The part with which a cloud-config sets up the units of a machine. */
+/** The operations that a cloud-config needs to set up a machine's units. */
 export interface UnitSetup {
-  /** Unit files, drop-ins and links count as they are now. What runs goes on as it was started. */
+  /** Rereads unit files, drop-ins and links. Running units keep the configuration that they were started with. */
   daemonReload(): Promise<void>;
   /**
-   * Makes the links of [Install], in place of others: below /etc or, with `runtime`, below /run. Throws
-   * UnitError E_UNIT_FILE where systemd refuses.
+   * Creates the links of [Install] under /etc, or under /run with `runtime`, replacing existing
+   * ones. Throws UnitError E_UNIT_FILE if systemd rejects the request.
    */
   enable(unit: string, options: { readonly runtime: boolean }): Promise<void>;
   /**
-   * start, stop, restart, reload, try-restart, reload-or-restart, reload-or-try-restart or reset-failed;
-   * waits for the job and gives its result: done, failed, skipped, … Only `done` is success.
+   * Runs start, stop, restart, reload, try-restart, reload-or-restart, reload-or-try-restart or
+   * reset-failed. Waits for the job and returns its result, such as done, failed or skipped. Only
+   * `done` means success.
    */
   command(command: string, unit: string): Promise<string>;
 }
 
 /**
- * What an agent needs besides. Calls for different units may go on at the same time. All throw UnitError:
- * E_UNIT_NAME for a text that is no name of a unit, E_UNIT_MANAGER where the manager does not answer.
+ * The additional operations that a fleet agent needs. Calls for different units may run
+ * concurrently. All methods throw UnitError, with E_UNIT_NAME for an invalid unit name and
+ * E_UNIT_MANAGER if the manager does not respond.
  */
 export interface UnitManager extends UnitSetup {
   /**
-   * Writes the text to a file in /run/fleet/units, links it into the manager, and enables a unit with
-   * [Install] until the next boot. An older file of this name is replaced. Call daemonReload() before the
-   * unit is started: once, after all loads. Throws UnitError E_UNIT_FILE, and then no file is left.
+   * Writes `text` to a file in /run/fleet/units, replacing any older one, and links it into the
+   * manager. A unit with [Install] is enabled until the next boot. Call `daemonReload` once after
+   * all loads, before starting the unit. On failure, throws UnitError E_UNIT_FILE and leaves no
+   * file behind.
    */
   load(unit: string, text: string): Promise<void>;
   /**
-   * Stops the unit, waits for its end (TimeoutStopSec= at most), and removes its links, its file and its
-   * failed state. Does nothing for a unit that is not there. Call daemonReload() afterwards.
+   * Stops the unit, waits up to TimeoutStopSec= for it to exit, and removes its links, file and
+   * failed state. Does nothing if the unit does not exist. Call `daemonReload` afterward.
    */
   unload(unit: string): Promise<void>;
-  /** Asks for a start and does not wait for it. Throws UnitError E_UNIT_START where none can be tried. */
+  /**
+   * Requests a start without waiting for it. Throws UnitError E_UNIT_START if the start cannot even
+   * be attempted.
+   */
   start(unit: string): Promise<void>;
-  /** Asks for a stop and does not wait for it. Does nothing for a unit that is not there. */
+  /** Requests a stop without waiting for it. Does nothing if the unit does not exist. */
   stop(unit: string): Promise<void>;
   /**
-   * The units of these names, in this order; without names, all that the manager has in memory. A name
-   * that it does not know is `not-found`, inactive and dead.
+   * Returns the status of the named units, in order, or by default of all units that the manager
+   * has in memory. An unknown unit is reported as `not-found`, inactive and dead.
    */
   states(units?: readonly string[]): Promise<readonly UnitStatus[]>;
   /**
-   * Calls back for each unit that there is, and again when its load, active or sub state differs, until the
-   * function that it returns is called. Short states may be left out; the last one never is.
+   * Calls `listener` for each existing unit, and again whenever its load, active or sub state
+   * changes. Short-lived states may be skipped, but the latest one never is. Returns a function
+   * that unsubscribes.
    */
   onChange(listener: (unit: UnitStatus) => void): () => void;
 }
 
-/** The result of a job, in systemd's words. */
+/** The result of a job, as systemd names it. */
 export type JobResult = 'done' | 'failed' | 'skipped' | 'timeout' | 'canceled' | 'dependency';
 
 export type LoadState =
@@ -70,7 +77,7 @@ export type ActiveState =
   | 'deactivating'
   | 'maintenance';
 
-/** The unit that a timer, a path or a socket starts, and when; in milliseconds since the Unix epoch. */
+/** The unit that a timer, path or socket unit starts. The times are in milliseconds since the Unix epoch. */
 export type Trigger = {
   readonly unit: string;
   readonly next?: number | undefined;
@@ -85,21 +92,24 @@ export type UnitStatus = {
   readonly subState: string;
   /** How its last run ended: success, exit-code, signal, timeout, start-limit-hit, … */
   readonly result: string;
-  /** Why it is so, in words for people, where the manager has more to tell than its result. */
+  /** A human-readable explanation of the state, if the manager knows more than `result`. */
   readonly reason: string | undefined;
-  /** The name where the unit has no Description=. */
+  /** Defaults to the unit's name if it has no Description=. */
   readonly description: string;
-  /** As the node numbers it. */
+  /** The process ID as seen inside the node. */
   readonly mainPid: number | undefined;
   /** The main file, as a path on the node. */
   readonly fragmentPath: string | undefined;
-  /** When the active state began, in milliseconds since the Unix epoch; undefined before the first start. */
+  /**
+   * When the unit entered its active state, in milliseconds since the Unix epoch. Undefined before
+   * the first start.
+   */
   readonly since: number | undefined;
-  /** Absent where it starts none, is down, or the manager does not tell. */
+  /** Absent if the unit triggers nothing, is inactive, or the manager does not report it. */
   readonly trigger?: Trigger | undefined;
 };
 
-/** What a manager says of a name that it does not know. */
+/** The status that a manager reports for an unknown unit. */
 export function unknownUnit(name: string): UnitStatus {
   return {
     name,
@@ -115,7 +125,7 @@ export function unknownUnit(name: string): UnitStatus {
   };
 }
 
-/** "loaded active running": what changes are told for. */
+/** Formats the states that `onChange` compares, such as "loaded active running". */
 export function stateWords(
   unit: Pick<UnitStatus, 'loadState' | 'activeState' | 'subState'>,
 ): string {

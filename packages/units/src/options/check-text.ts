@@ -1,5 +1,6 @@
-// Finds the parts of a unit's text that systemd does not take, each with its line. It knows no machine:
-// what plain processes cannot do is said elsewhere (known-options.ts).
+// Finds the problems in a unit's text that systemd would ignore or reject, each with its line. The
+// checks do not depend on the machine. The limits of process nodes are reported by
+// known-options.ts.
 import { nearestName } from '@corral/kit';
 import { parseCalendar } from '../calendar/calendar.js';
 import { Unit, UnitError, parseTimeSpan, parseUnitFile } from '../files/unit-file.js';
@@ -28,18 +29,21 @@ import { readService } from './service.js';
 
 export type UnitFlaw = {
   readonly kind: 'line' | 'option' | 'value' | 'command';
-  /** Counted from 1. */
+  /** One-based. */
   readonly line: number;
-  /** The words of this line that are meant; empty for all of them. */
+  /** The part of the line that the problem refers to, or empty for the whole line. */
   readonly part: string;
   readonly message: string;
   readonly hint?: string;
 };
 
-/** A text with more of them is no unit, and each one costs a search. */
+/** A text with more problems than this is hardly a unit, and each problem costs a search. */
 const flawsMax = 20;
 
-/** `isComplete` is false for drop-ins, and for a unit that has some: the rest may stand there. */
+/**
+ * Pass `isComplete` as false for a drop-in or a unit that has drop-ins, because missing options may
+ * be set in another file.
+ */
 export function checkUnitText(name: string, text: string, isWhole: boolean): readonly UnitFlaw[] {
   const flaws: UnitFlaw[] = [];
   let assignments: readonly Assignment[];
@@ -55,7 +59,7 @@ export function checkUnitText(name: string, text: string, isWhole: boolean): rea
   }
   const type = typeOf(name);
   const sections = knownSections(type);
-  // Files of systemd-networkd have other options.
+  // systemd-networkd files have different options.
   if (sections === undefined) return flaws.slice(0, flawsMax);
   const add = (more: readonly UnitFlaw[]): void => void flaws.push(...more.slice(0, flawsMax));
   const told = new Set<string>();
@@ -70,7 +74,7 @@ export function checkUnitText(name: string, text: string, isWhole: boolean): rea
   }
   const unit = new Unit(name, assignments);
   if (type === 'service') add(valuesOf(unit));
-  // A misspelt [Service] has the command.
+  // Skip this after an unknown section, because ExecStart= may be in a misspelled [Service].
   if (type === 'service' && isWhole && told.size === 0) add(missing(unit, text));
   if (type === 'timer') add(timesOf(assignments));
   if (type === 'mount') add(misnamed(unit));
@@ -157,7 +161,7 @@ function commandFlaws({ key, value, line }: Assignment): readonly UnitFlaw[] {
 
 const shell = /(?:^|\/)(?:ba|da|a|z|k)?sh$/;
 
-/** Redirections, pipes and `$(...)` reach a program as they are, unless a shell among the words reads them. */
+/** Redirections, pipes and `$(...)` reach the program literally, unless the command line runs a shell. */
 function shellSyntax(key: string, line: number, words: readonly string[]): readonly UnitFlaw[] {
   const found = words.find(
     (word) => /^(?:\|\|?|&&?|<|\d?>>?(?:&\d)?)$/.test(word) || /(?:^|[^\\$])\$\(|`/.test(word),
@@ -184,13 +188,13 @@ function environmentFlaws({ key, value, line }: Assignment): readonly UnitFlaw[]
   return [{ kind: 'value', line, part: bad.split('=', 1)[0] ?? '', message, hint }];
 }
 
-/** Above; and systemd knows more places for outputs than a plain process. */
+/** Environment= has its own check, and systemd supports more I/O targets than a process node does. */
 const judgedElsewhere = /^(Environment|Standard(Input|Output|Error))$/;
-/** Commands, and what the other sections have but for limits of starts. */
+/** `checkServiceValues` does not cover commands, or options outside [Service] other than the start limits. */
 const hasNoValue = ({ section, key }: Assignment): boolean =>
   section === 'Service' ? key.startsWith('Exec') : !key.startsWith('StartLimit');
 
-/** Values that systemd ignores. */
+/** Reports the values that systemd would ignore. */
 function valuesOf(unit: Unit): readonly UnitFlaw[] {
   if (unit.assignments.every(hasNoValue)) return [];
   const flaws: UnitFlaw[] = [];
@@ -201,13 +205,13 @@ function valuesOf(unit: Unit): readonly UnitFlaw[] {
       flaws.push({ kind: 'value', line, part: key, message });
     });
   } catch (error) {
-    // Commands are judged above, and what only plain processes refuse is no flaw.
+    // Commands are checked separately, and an option that only process nodes reject is not a problem.
     if (!(error instanceof UnitError)) throw error;
   }
   return flaws;
 }
 
-/** Times that no timer can have; a variable in them is filled in later. */
+/** Reports invalid timer values. Skips values with a variable, which is substituted later. */
 function timesOf(assignments: readonly Assignment[]): readonly UnitFlaw[] {
   return assignments.flatMap(({ section, key, value, line }): UnitFlaw[] => {
     if (section !== 'Timer' || value === '' || /[%$]/.test(value)) return [];
@@ -220,7 +224,7 @@ function timesOf(assignments: readonly Assignment[]): readonly UnitFlaw[] {
   });
 }
 
-/** Finds what makes systemd refuse a service that has all its lines. */
+/** Reports a missing or repeated ExecStart=, for which systemd rejects the service. Needs the complete unit. */
 function missing(unit: Unit, text: string): readonly UnitFlaw[] {
   const starts = unit.list('Service', 'ExecStart');
   const type = unit.get('Service', 'Type');
@@ -238,7 +242,7 @@ function missing(unit: Unit, text: string): readonly UnitFlaw[] {
   return [{ kind: 'command', line: Math.max(0, header) + 1, part: '', message }];
 }
 
-/** A mount unit is named after its folder. */
+/** A mount unit must be named after its mount point. */
 function misnamed(unit: Unit): readonly UnitFlaw[] {
   const where = unit.list('Mount', 'Where').at(-1);
   if (where === undefined || /[%$]/.test(where.value)) return [];
@@ -248,7 +252,7 @@ function misnamed(unit: Unit): readonly UnitFlaw[] {
   return [{ kind: 'value', line: where.line, part: where.value, message }];
 }
 
-/** As `systemd-escape --path` does. */
+/** Escapes a path like `systemd-escape --path`. */
 function escapePath(path: string): string {
   const parts = path.split('/').filter((part) => part !== '');
   if (parts.length === 0) return '-';

@@ -1,21 +1,24 @@
-// Exec lines and Environment= as systemd splits them: blanks, quotes, backslash escapes,
-// $VARIABLES. There is no shell. (systemd.service(5), COMMAND LINES)
+// Splits Exec lines and Environment= values as systemd does, handling whitespace, quotes, backslash
+// escapes and $VARIABLES. No shell is involved. (systemd.service(5), COMMAND LINES)
 import { UnitError } from '../files/unit-file.js';
 
 export type ExecLine = {
-  /** "-": a failure counts as success. */
+  /** Set by the "-" prefix. A failure counts as success. */
   readonly ignoreFailure: boolean;
-  /** ":": words stay as they are. */
+  /** Whether variables in `words` are expanded. The ":" prefix turns this off. */
   readonly expands: boolean;
   readonly path: string;
-  /** "@": what the process sees as its name. */
+  /** Set by the "@" prefix. The name that the process sees as its argv[0]. */
   readonly argv0: string | undefined;
   readonly words: readonly string[];
 };
 
 type Word = { readonly text: string; readonly isQuoted: boolean };
 
-/** Splits at blanks; quotes group, C escapes work also outside of them. Throws on an open quote. */
+/**
+ * Splits at whitespace. Quotes group words, and C escapes work both inside and outside them. Throws
+ * on an unclosed quote.
+ */
 export function splitWords(text: string): string[] {
   return split(text).map((word) => word.text);
 }
@@ -57,8 +60,8 @@ function split(text: string): Word[] {
 }
 
 /**
- * The commands of one Exec line; a separate `;` ends a command. Throws UnitError when one has no
- * absolute path or asks for other privileges.
+ * Parses an Exec line into commands, which are separated by a standalone `;`. Throws UnitError if a
+ * command has no absolute path or requests different privileges.
  */
 export function parseExecLine(text: string, where: string): ExecLine[] {
   const commands: Word[][] = [[]];
@@ -70,7 +73,7 @@ export function parseExecLine(text: string, where: string): ExecLine[] {
   }
   for (const word of words) {
     if (word.text === ';' && !word.isQuoted) commands.push([]);
-    // `\;` is a word that is a semicolon; as an unknown escape it kept its backslash.
+    // `\;` stands for a literal semicolon. The tokenizer kept the backslash, as for any unknown escape.
     else commands.at(-1)?.push(word.text === '\\;' ? { ...word, text: ';' } : word);
   }
   return commands.filter((one) => one.length > 0).map((one) => readCommand(one, text, where));
@@ -96,8 +99,9 @@ function readCommand(words: readonly Word[], text: string, where: string): ExecL
 }
 
 /**
- * `${X}` is replaced anywhere and stays one word; `$X` only as a whole word, which is then split at
- * blanks and vanishes when empty; `$$` is a dollar sign.
+ * Expands variables. `${X}` is replaced anywhere and does not split the word. `$X` is replaced only
+ * if it is a whole word, which is then split at whitespace, or dropped if empty. `$$` is a dollar
+ * sign.
  */
 export function expandWords(
   words: readonly string[],
@@ -113,7 +117,7 @@ export function expandWords(
   });
 }
 
-/** A value that comes at run time may have an open quote; then it is split at blanks only. */
+/** A run-time value may contain an unclosed quote. In that case, split at whitespace only. */
 function splitLoosely(text: string): string[] {
   try {
     return splitWords(text);
@@ -122,7 +126,7 @@ function splitLoosely(text: string): string[] {
   }
 }
 
-/** `Environment="A=b c" D=e` as pairs. `expand` is applied to each word. */
+/** Parses a value such as `"A=b c" D=e` into pairs, applying `expand` to each word. */
 export function parseEnvironment(
   text: string,
   expand: (word: string) => string = (word) => word,
@@ -136,8 +140,8 @@ export function parseEnvironment(
 }
 
 /**
- * The rules of EnvironmentFile=: comment lines, quotes that may span lines, a backslash at the end
- * joins lines; `export` lines do not count, and nothing is expanded. (systemd.exec(5))
+ * Parses a file for EnvironmentFile=. Lines may be comments, quotes may span lines, and a trailing
+ * backslash joins lines. `export` lines are ignored, and nothing is expanded. (systemd.exec(5))
  */
 export function parseEnvironmentFile(text: string): readonly (readonly [string, string])[] {
   const pairs: (readonly [string, string])[] = [];
@@ -158,11 +162,11 @@ export function parseEnvironmentFile(text: string): readonly (readonly [string, 
   return pairs;
 }
 
-/** The value that begins at `at`, and where the next line begins. */
+/** Returns the value that starts at `offset`, and the offset of the next line. */
 function readValue(text: string, at: number): readonly [string, number] {
   let value = '';
   let quote = '';
-  /** Blanks at the end are dropped unless a quote or an escape made them. */
+  /** The length of the value up to its last quoted or escaped character. Only whitespace after that is trimmed. */
   let kept = 0;
   /** The length of the value up to its last character that is not a space. */
   let filled = 0;
@@ -194,7 +198,7 @@ function readValue(text: string, at: number): readonly [string, number] {
   return [value.slice(0, kept) + tail, i + 1];
 }
 
-/** A quote counts only where a value begins, or right after another quoted part. */
+/** A quote opens only at the start of a value, or directly after another quoted part. */
 function isStart(text: string, from: number, at: number): boolean {
   const before = text.slice(from, at).trimEnd();
   return before === '' || /["']$/.test(before);
@@ -214,7 +218,7 @@ const escapes: Readonly<Record<string, string>> = {
   "'": "'",
 };
 
-/** What follows a backslash: the text it stands for, and how many characters that took. */
+/** Decodes the escape after a backslash. Returns its text and the number of characters consumed. */
 function readEscape(text: string, at: number): readonly [string, number] {
   const coded =
     /^x([0-9a-fA-F]{2})/.exec(text.slice(at, at + 3)) ??
@@ -227,6 +231,6 @@ function readEscape(text: string, at: number): readonly [string, number] {
   }
   const char = text[at] ?? '';
   const simple = escapes[char];
-  // An unknown escape stays as it is, backslash included.
+  // An unknown escape is kept verbatim, including the backslash.
   return simple === undefined ? [`\\${char}`, 1] : [simple, 1];
 }

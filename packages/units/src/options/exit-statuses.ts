@@ -1,9 +1,9 @@
-// Exit codes and signals as words: SuccessExitStatus= and its like read them, journal lines show them.
-// (systemd.exec(5), PROCESS EXIT CODES; sysexits.h)
+// The names of exit codes and signals, as used in options such as SuccessExitStatus= and in journal
+// lines. (systemd.exec(5), PROCESS EXIT CODES; sysexits.h)
 import { constants } from 'node:os';
 import type { OptionValues } from './option-values.js';
 
-/** By exit code. */
+/** Keyed by exit code. */
 export const statusNames: Readonly<Record<number, string>> = {
   0: 'SUCCESS',
   1: 'FAILURE',
@@ -74,7 +74,7 @@ export const statusNames: Readonly<Record<number, string>> = {
   255: 'EXCEPTION',
 };
 
-/** Codes such as "3", and signals such as "SIGKILL". */
+/** Returns the option's exit codes, such as "3", and signals, such as "SIGKILL". */
 export function readStatuses(values: OptionValues, key: string): ReadonlySet<string> {
   const words = values.list(key, () => undefined).flatMap((value) => value.split(/\s+/));
   return new Set(

@@ -1,5 +1,5 @@
-// The options that a unit may have here, and what is said of all others: they are ignored, as systemd
-// ignores what it does not know, unless the unit would do something else without them.
+// Decides which options a unit may have, and words the warnings for the rest. Like systemd, it
+// ignores unknown options, unless the unit would behave differently without them.
 import { checks, uncheckable } from '../conditions/checks.js';
 import { UnitError, perhapsContinued } from '../files/unit-file.js';
 import type { Assignment, Unit } from '../files/unit-file.js';
@@ -9,7 +9,7 @@ import { isRelation } from './relations.js';
 
 export type Sections = Readonly<Record<string, ReadonlySet<string>>>;
 
-/** Those that a unit of this type may have. */
+/** Returns the sections that a unit of this type may have. */
 export function sectionsOf(type: string): Sections {
   const { Unit, Install, ...own } = heeded;
   const found = Object.entries(own).find(([section]) => section.toLowerCase() === type);
@@ -17,8 +17,8 @@ export function sectionsOf(type: string): Sections {
 }
 
 /**
- * Settings of the unit that do not count, each with its place. Throws UnitError for an option without
- * which the service would do something else.
+ * Returns a warning, with file and line, for each ignored setting. Throws UnitError for an
+ * unsupported option without which the service would behave differently.
  */
 export function ignoredOptions(unit: Unit): readonly string[] {
   const warnings = [...unit.ignored];
@@ -38,7 +38,7 @@ export function ignoredOptions(unit: Unit): readonly string[] {
       const why = 'is not supported by the embedded supervisor';
       throw new UnitError('E_UNIT_UNSUPPORTED', `${where}: [${section}] ${key}= ${why}`);
     } else if (isRefused(one) || (actions.has(key) && ['', 'none'].includes(one.value))) {
-      // It was set and taken back, or asks for nothing.
+      // The option was reset later, or its value has no effect.
     } else if (options.has(key)) {
       for (const { message } of ignoredNames(one)) warnings.push(`${where}: ${message}`);
     } else if (!isCheck(section, key)) {
@@ -50,12 +50,12 @@ export function ignoredOptions(unit: Unit): readonly string[] {
   return warnings;
 }
 
-/** The commands of a socket unit would run beside its service. */
+/** A socket unit's Exec… commands are unsupported, because they would run alongside its service. */
 function isRefused({ section, key }: Assignment): boolean {
   return refused.has(key) || (section === 'Socket' && key.startsWith('Exec'));
 }
 
-/** Unless it was taken back, or says what is so anyway. */
+/** False if the option was reset later, or only requests the default behavior. */
 function asksFor(unit: Unit, { section, key }: Assignment): boolean {
   const value = unit.get(section, key);
   return value !== undefined && harmless.get(key)?.test(value) !== true;
@@ -89,7 +89,7 @@ function unknownOption(
   return `${option}: ${placeOfOption(key, sections) ?? 'there is no such option here'}`;
 }
 
-/** Where an option belongs, or what it is called there; undefined where nothing is like it. */
+/** Says which section an option belongs in, or how it is spelled. Returns undefined if no option is similar. */
 export function placeOfOption(key: string, sections: Sections): string | undefined {
   const all = Object.entries(sections);
   const other = all.find(([, options]) => options.has(key))?.[0];
@@ -99,7 +99,7 @@ export function placeOfOption(key: string, sections: Sections): string | undefin
   return isThere ? `it should be ${meant}=` : undefined;
 }
 
-/** Without capitals and a plural. */
+/** Lowercases the name and removes a plural "s". */
 function bare(name: string): string {
   return name.toLowerCase().replace(/s$/, '');
 }
@@ -108,7 +108,7 @@ const byBareName: ReadonlyMap<string, string> = new Map(
   Object.values(heeded).flatMap((options) => [...options].map((one) => [bare(one), one])),
 );
 
-/** Words that name no unit, where only units may be named. */
+/** Finds the entries of a dependency option that are not valid unit names. */
 export function ignoredNames({
   section,
   key,

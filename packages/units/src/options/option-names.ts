@@ -1,11 +1,11 @@
-// The options that units may have here, and all others that systemd 252 knows for services, by what
-// becomes of them. docs/cloud-configs.md has the same as a table for people.
+// The options that units may have, and all other service options of systemd 252, grouped by how
+// they are treated. docs/cloud-configs.md has the same information as a table.
 import { folderOptions } from './service-folders.js';
 import { limitOptions } from './service-limits.js';
 
 const words = (text: string): readonly string[] => text.trim().split(/\s+/);
 
-/** They count, or nobody misses them on a node that is a folder. */
+/** Options that are implemented, or that make no difference on a node that is only a directory. */
 export const heeded = {
   Unit: new Set(
     words(`
@@ -57,7 +57,7 @@ export const heeded = {
   Install: new Set(words('WantedBy RequiredBy Alias Also DefaultInstance')),
 } satisfies Readonly<Record<string, ReadonlySet<string>>>;
 
-/** systemd's own. The service does the same without them. */
+/** Valid systemd options that are ignored, because the service behaves the same without them. */
 export const ignored: ReadonlySet<string> = new Set(
   words(`
     JoinsNamespaceOf JobTimeoutSec JobRunningTimeoutSec
@@ -92,12 +92,15 @@ export const ignored: ReadonlySet<string> = new Set(
     MaxConnectionsPerSource MessageQueueMaxMessages MessageQueueMessageSize`),
 );
 
-/** `none` is what happens here anyway. */
+/** Options for which only the value `none` matches the behavior of a process node. */
 export const actions: ReadonlySet<string> = new Set(
   words('StartLimitAction FailureAction SuccessAction JobTimeoutAction'),
 );
 
-/** Without them the unit does something else: its program finds other files, or it starts at other times. */
+/**
+ * Options that cannot be ignored, because the unit's program would see different files or start at
+ * different times.
+ */
 export const refused: ReadonlySet<string> = new Set(
   words(`
     RootDirectory RootImage RootImageOptions RootHash RootHashSignature RootVerity
@@ -108,7 +111,7 @@ export const refused: ReadonlySet<string> = new Set(
     Upholds Sockets ExitType Symlinks OnClockChange OnTimezoneChange`),
 );
 
-/** The sections of units that plain processes cannot have. */
+/** The sections of the unit types that process nodes do not support. */
 export const foreignSections: Readonly<Record<string, ReadonlySet<string>>> = {
   Mount: new Set(
     words(`What Where Type Options SloppyOptions LazyUnmount ReadWriteOnly ForceUnmount DirectoryMode
@@ -120,12 +123,15 @@ export const foreignSections: Readonly<Record<string, ReadonlySet<string>>> = {
   Scope: new Set(words('RuntimeMaxSec TimeoutStopSec')),
 };
 
-/** The systemd of CoreOS knew them, and later ones do not. */
+/** Options that CoreOS's systemd had, but later versions removed. */
 export const former: ReadonlySet<string> = new Set(
   words('Capabilities NetClass TCPWrapName BusPolicy SysVStartPriority FsckPassNo'),
 );
 
-/** Other sections with programs take the rest of a service's options, too. */
+/**
+ * Options that only [Service] accepts. Other sections that run programs accept the remaining
+ * service options too.
+ */
 export const ofServicesAlone: ReadonlySet<string> = new Set(
   words(`
     Type ExecCondition ExecStart ExecReload Restart RestartSec SuccessExitStatus
@@ -133,7 +139,7 @@ export const ofServicesAlone: ReadonlySet<string> = new Set(
     NotifyAccess WatchdogSec WatchdogSignal PermissionsStartOnly`),
 );
 
-/** Values that some of them may have all the same, since they ask for what is so here. */
+/** Values for which an unsupported option is accepted, because they request what a process node does anyway. */
 export const harmless: ReadonlyMap<string, RegExp> = new Map([
   ['ExitType', /^main$/],
   ['OnClockChange', /^(no|n|false|f|off|0)$/i],

@@ -1,5 +1,5 @@
-// The values of a unit's options, typed. As systemd does, it ignores a value that is not valid: what was
-// set before, or the default, holds.
+// Typed access to a unit's options. Like systemd, it ignores an invalid value, so that an earlier
+// value or the default applies.
 import { constants } from 'node:os';
 import { parseBoolean, parseTimeSpan } from '../files/unit-file.js';
 import type { Assignment, OnIgnored, Unit } from '../files/unit-file.js';
@@ -15,12 +15,12 @@ export class OptionValues {
     this.#onIgnored = onIgnored;
   }
 
-  /** In milliseconds. */
+  /** Returns a time span in milliseconds. */
   span(keys: readonly Key[], fallback: number): number {
     return this.#last(keys, parseTimeSpan, 'a time such as 5 or 1min 30s') ?? fallback;
   }
 
-  /** A timeout of 0 is none. */
+  /** A timeout of 0 means no timeout. */
   timeout(key: string, fallback: number): number {
     const keys = [key, 'TimeoutSec'].map((one): Key => ['Service', one]);
     const value = this.span(keys, fallback);
@@ -46,7 +46,7 @@ export class OptionValues {
     return this.#last([['Service', key]], parseSignal, 'a signal such as SIGTERM') ?? fallback;
   }
 
-  /** A whole number within bounds. */
+  /** Returns an integer between `min` and `max`, inclusive. */
   whole(key: string, least: number, most: number): number | undefined {
     const parse = (text: string): number | undefined => {
       const number = /^[+-]?\d+$/.test(text) ? Number(text) : NaN;
@@ -59,7 +59,7 @@ export class OptionValues {
     return this.#last([['Service', key]], parse, wanted);
   }
 
-  /** Says of an option that is set what does not count here. */
+  /** Reports a warning about the option's last assignment, if it is set. */
   warn(key: string, what: string): void {
     const one = this.#unit.list('Service', key).at(-1);
     if (one !== undefined) this.#onIgnored(`${one.file}:${one.line}: ${key}=${one.value} ${what}`);
@@ -71,7 +71,7 @@ export class OptionValues {
     return this.#last([[section, key]], parse, 'an octal number such as 0022');
   }
 
-  /** All values for which `check` does not throw. */
+  /** Returns all values for which `check` does not throw, and reports the others as ignored. */
   list(key: string, check: (text: string) => unknown): readonly string[] {
     return this.#unit.list('Service', key).flatMap((one) => {
       try {
@@ -84,7 +84,7 @@ export class OptionValues {
     });
   }
 
-  /** The last valid value of the first key that has one. */
+  /** Returns the last valid value of the first key that has one. */
   #last<T>(
     keys: readonly Key[],
     parse: (text: string) => T | undefined,

@@ -1,4 +1,5 @@
-// Which other units a unit names, and for what: order, needs, wishes, conflicts. (systemd.unit(5))
+// Reads a unit's relations to other units, such as ordering, requirements and conflicts.
+// (systemd.unit(5))
 import { expandSpecifiers } from '../files/specifiers.js';
 import type { SpecifierValues } from '../files/specifiers.js';
 import type { Unit } from '../files/unit-file.js';
@@ -23,7 +24,7 @@ const options = [
 export type Relation = (typeof options)[number];
 export type Relations = Readonly<Record<Relation, readonly string[]>>;
 
-/** As systemd wrote them once; it still reads them. */
+/** Old spellings that systemd still accepts. */
 const oldNames: Readonly<Partial<Record<string, Relation>>> = {
   BindTo: 'BindsTo',
   PropagateReloadTo: 'PropagatesReloadTo',
@@ -36,7 +37,7 @@ export const noRelations = Object.fromEntries(options.map((option) => [option, [
   readonly [Name in Relation]: readonly never[];
 };
 
-/** As systemd does, it ignores words that cannot be a unit's name. */
+/** Like systemd, ignores entries that are not valid unit names. */
 export function relationsOf(unit: Unit, specifiers: Omit<SpecifierValues, 'unit'>): Relations {
   const found: Record<Relation, readonly string[]> = { ...noRelations };
   for (const option of options) {
@@ -53,7 +54,7 @@ export function isRelation(option: string): boolean {
   return (options as readonly string[]).includes(option) || option in oldNames;
 }
 
-/** Empty where a specifier is not known. */
+/** Returns an empty string if a specifier is unknown. */
 function expand(word: string, values: SpecifierValues): string {
   try {
     return expandSpecifiers(word, values, values.unit);

@@ -1,5 +1,6 @@
-// The folders that a service asks for: RuntimeDirectory=, StateDirectory= and their like. They are made
-// before its first program, belong to its user, and stand in the environment. (systemd.exec(5), SANDBOXING)
+// The directories that a service requests with options such as RuntimeDirectory= and
+// StateDirectory=. They are created before its first program runs, are owned by its user, and are
+// named in its environment. (systemd.exec(5), SANDBOXING)
 import { chmodSync, chownSync, mkdirSync, rmSync } from 'node:fs';
 import { errorMessage } from '@corral/kit';
 import { isThere, resolveBelow } from '../files/rooted.js';
@@ -9,13 +10,13 @@ import { CannotRun } from '../processes/cannot-run.js';
 import type { OptionValues } from './option-values.js';
 
 export type ServiceFolder = {
-  /** As the unit sees it. */
+  /** The path as the unit sees it. */
   readonly path: string;
   readonly variable: (typeof kinds)[number][2];
   readonly mode: number;
-  /** Whether it goes with the service. */
+  /** When the directory is removed after the service stops. */
   readonly goes: 'always' | 'unless-restarted' | 'never';
-  /** False for configuration, which is root's. */
+  /** Whether the service's user owns the directory. False for the configuration directory, which root owns. */
   readonly isUsers: boolean;
 };
 
@@ -69,7 +70,7 @@ export function makeFolders(
   }
 }
 
-/** Removes those that go with the service. */
+/** Removes the directories that do not outlive the service. */
 export function removeFolders(
   folders: readonly ServiceFolder[],
   root: string,
@@ -82,7 +83,7 @@ export function removeFolders(
   }
 }
 
-/** `place` is where a path lies for the program. */
+/** `mapPath` converts a path to the one that the program must use. */
 export function folderEnvironment(
   folders: readonly ServiceFolder[],
   place: (path: string) => string,
@@ -98,11 +99,11 @@ function isBelow(name: string): boolean {
   return name !== '' && !name.startsWith('/') && !/(^|\/)\.{1,2}(\/|$)|:/.test(name);
 }
 
-/** An ordinary user has one id: there all files are the unit's user's. */
+/** An unprivileged user has only one ID, so all files already belong to the unit's user when chown fails. */
 function give(place: string, { uid, gid }: Account): void {
   try {
     chownSync(place, uid, gid);
   } catch {
-    // See above.
+    // Expected for an unprivileged user.
   }
 }

@@ -1,13 +1,14 @@
-// Limits and priorities of a service's programs: Limit…=, Nice=, OOMScoreAdjust=, IOScheduling…=. The
-// shell that becomes the program gives them to itself. (systemd.exec(5), PROCESS PROPERTIES, SCHEDULING)
+// The resource limits and priorities of a service's programs, set by Limit…=, Nice=,
+// OOMScoreAdjust= and IOScheduling…=. A shell applies them to itself and then execs the program.
+// (systemd.exec(5), PROCESS PROPERTIES, SCHEDULING)
 import { readFileSync } from 'node:fs';
 import { parseTimeSpan } from '../files/unit-file.js';
 import type { OptionValues } from './option-values.js';
 
 type Kind = 'count' | 'bytes' | 'seconds' | 'microseconds';
-type Limit = { readonly kind: Kind; /** In /proc/self/limits. */ readonly title: string };
+type Limit = { readonly kind: Kind; /** The label in /proc/self/limits. */ readonly title: string };
 
-/** By what follows Limit; prlimit(1) has the same names. */
+/** Keyed by the option name without its Limit prefix. prlimit(1) uses the same names. */
 const limits: Readonly<Record<string, Limit>> = {
   AS: { kind: 'bytes', title: 'Max address space' },
   CORE: { kind: 'bytes', title: 'Max core file size' },
@@ -28,10 +29,13 @@ const limits: Readonly<Record<string, Limit>> = {
 };
 export const limitOptions = Object.keys(limits).map((name) => `Limit${name}`);
 
-/** Their numbers are valid, too. */
+/** A class may also be given as its index in this list. */
 const schedulingClasses = ['none', 'realtime', 'best-effort', 'idle'];
 
-/** Lines for sh that change its own process; undefined where the unit asks for none. */
+/**
+ * Returns the shell commands that apply the limits and priorities to the shell's own process, or
+ * undefined if the unit sets none.
+ */
 export function readSetup(values: OptionValues): string | undefined {
   const lines = Object.entries(limits).flatMap(([name, limit]) => {
     const range = readLimit(`Limit${name}`, limit, values);
@@ -55,7 +59,7 @@ export function readSetup(values: OptionValues): string | undefined {
   return lines.length === 0 ? undefined : lines.join('\n');
 }
 
-/** "soft:hard" for prlimit. Nobody can go beyond what whoever runs the node may have. */
+/** Returns "soft:hard" for prlimit. Both are capped at the hard limit of the user who runs the node. */
 function readLimit(key: string, limit: Limit, values: OptionValues): string | undefined {
   const wanted = 'a number, infinity, or two of them as in 1024:4096';
   const parse = (text: string): readonly (number | undefined)[] | undefined => {
@@ -77,7 +81,7 @@ function readLimit(key: string, limit: Limit, values: OptionValues): string | un
 function parseAmount(text: string, kind: Kind): number | undefined {
   if (text === 'infinity') return Infinity;
   if (kind === 'seconds' || kind === 'microseconds') {
-    // A number without a unit is one of what the limit counts.
+    // A bare number is in the limit's own unit.
     const ms = parseTimeSpan(text, kind === 'seconds' ? 1_000 : 0.001);
     if (ms === undefined) return undefined;
     return kind === 'seconds' ? Math.ceil(ms / 1_000) : Math.round(ms * 1_000);

@@ -1,11 +1,11 @@
-// Where a service's programs read and write: StandardInput=, StandardOutput=, StandardError=.
-// (systemd.exec(5), LOGGING AND STANDARD INPUT/OUTPUT)
+// The standard streams of a service's programs, set by StandardInput=, StandardOutput= and
+// StandardError=. (systemd.exec(5), LOGGING AND STANDARD INPUT/OUTPUT)
 import type { OutputFile, StdioFiles } from '../processes/processes.js';
 import type { OptionValues } from './option-values.js';
 
 type Output = 'log' | 'null' | OutputFile;
 
-/** Paths are those that the unit names. */
+/** The paths are as written in the unit file. */
 export type ServiceStdio = {
   readonly input: string | undefined;
   readonly output: Output;
@@ -27,13 +27,13 @@ export function readStdio(values: OptionValues): ServiceStdio {
   };
   const asked = read('StandardOutput');
   const from = typeof input === 'object' ? input.path : undefined;
-  // It would be a duplicate of the input, of which there is none.
+  // `inherit` would duplicate stdin, which has nothing to write to.
   const output = asked === 'inherit' ? 'null' : (asked ?? 'log');
   const errors = read('StandardError') ?? 'inherit';
   return { input: from, output, errors: errors === 'inherit' ? output : errors };
 }
 
-/** `toHostPath` is where a path lies on this machine. */
+/** `toHostPath` converts a path inside the node to a path on this machine. */
 export function stdioFiles(stdio: ServiceStdio, place: (path: string) => string): StdioFiles {
   const file = (output: Output): OutputFile | undefined => {
     if (output === 'log') return undefined;

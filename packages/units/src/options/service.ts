@@ -1,5 +1,5 @@
-// A service as the supervisor runs it: options of a unit, typed; what is not supported is named
-// with its line. (systemd.service(5), systemd.kill(5), systemd.exec(5))
+// Parses a service unit's options into the typed form that the supervisor runs. Unsupported options
+// are reported with their line. (systemd.service(5), systemd.kill(5), systemd.exec(5))
 import { UnitError, parseBoolean } from '../files/unit-file.js';
 import type { Assignment, OnIgnored, Unit } from '../files/unit-file.js';
 import { parseExecLine, splitWords } from './command-line.js';
@@ -14,7 +14,7 @@ import { readStdio } from './service-stdio.js';
 import type { ServiceStdio } from './service-stdio.js';
 
 type ServiceType = 'simple' | 'oneshot' | 'notify' | 'forking';
-/** Those that systemd knows. */
+/** All service types that systemd supports. */
 const types = ['simple', 'exec', 'idle', 'oneshot', 'notify', 'notify-reload', 'forking', 'dbus'];
 const accesses = ['none', 'main', 'exec', 'all'] as const;
 const restartPolicies = [
@@ -41,7 +41,7 @@ export type Service = {
   readonly execStopPost: readonly ExecLine[];
   readonly restart: RestartPolicy;
   readonly restartMs: number;
-  /** Codes and signals as words, such as "3" or "SIGKILL". */
+  /** Exit codes and signal names, such as "3" or "SIGKILL". */
   readonly successExitStatus: ReadonlySet<string>;
   readonly restartPreventExitStatus: ReadonlySet<string>;
   readonly restartForceExitStatus: ReadonlySet<string>;
@@ -51,16 +51,16 @@ export type Service = {
   readonly runtimeMsMax: number;
   readonly killMode: KillMode;
   readonly killSignal: NodeJS.Signals;
-  /** In place of SIGKILL. */
+  /** Sent instead of SIGKILL. */
   readonly finalKillSignal: NodeJS.Signals;
   readonly sendSigkill: boolean;
   readonly sendSighup: boolean;
-  /** Says which process a forking service is. */
+  /** Identifies the main process of a forking service. */
   readonly pidFile: string | undefined;
   readonly guessMainPid: boolean;
-  /** Its programs have a socket on which they say how they are. */
+  /** Whether the service's programs get a socket on which to report their status. */
   readonly hasNotifySocket: boolean;
-  /** It has to say so this often that it lives; 0: never. */
+  /** The interval within which the service must send a keep-alive. 0 disables the watchdog. */
   readonly watchdogMs: number;
   readonly watchdogSignal: NodeJS.Signals;
   readonly environment: readonly string[];
@@ -70,19 +70,19 @@ export type Service = {
   readonly umask: number | undefined;
   readonly stdio: ServiceStdio;
   readonly folders: readonly ServiceFolder[];
-  /** Lines for sh that change limits and priorities of its own process. */
+  /** Shell commands that apply limits and priorities to the shell's own process. */
   readonly setup: string | undefined;
   readonly user: string | undefined;
   readonly group: string | undefined;
-  /** User= and Group= are for ExecStart= alone. */
+  /** Whether User= and Group= apply only to ExecStart=. */
   readonly permissionsStartOnly: boolean;
   readonly startLimitBurst: number;
   readonly startLimitMs: number;
 };
 
 /**
- * What systemd ignores is ignored and told, each with its file and line. Throws UnitError when the unit
- * cannot be run as it says.
+ * Settings that systemd ignores are reported to `onIgnored` with their file and line. Throws
+ * UnitError if the unit cannot run as configured.
  */
 export function readService(unit: Unit, onIgnored: OnIgnored = () => undefined): Service {
   const ignored = ignoredOptions(unit);
@@ -200,7 +200,8 @@ function readType(unit: Unit, values: OptionValues): ServiceType {
   const isBus = unit.get('Service', 'BusName') !== undefined;
   const type = values.oneOf('Type', types, isBus ? 'dbus' : 'simple');
   if (type === 'oneshot' || type === 'notify' || type === 'forking') return type;
-  // A program that cannot be executed fails every start here, and nothing is printed on a console.
+  // These types are equivalent here. A program that cannot be executed always fails the start, and
+  // there is no console output.
   if (type === 'simple' || type === 'exec' || type === 'idle') return 'simple';
   const { key, file, line } = unit.list('Service', 'Type').at(-1) ??
     unit.list('Service', 'BusName').at(-1) ?? { key: 'Type', file: unit.name, line: 0 };
@@ -209,7 +210,7 @@ function readType(unit: Unit, values: OptionValues): ServiceType {
   throw new UnitError('E_UNIT_UNSUPPORTED', `${message} ${why}`);
 }
 
-/** A relative path lies below /run. */
+/** A relative path is resolved against /run. */
 function readPidFile(unit: Unit): string | undefined {
   const path = unit.get('Service', 'PIDFile');
   return path === undefined || path.startsWith('/') ? path : `/run/${path}`;

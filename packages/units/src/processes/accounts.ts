@@ -1,4 +1,5 @@
-// The users and groups of a root: whom User= and Group= name. (passwd(5), group(5), systemd.exec(5))
+// Looks up the accounts for User= and Group= in a root directory. (passwd(5), group(5),
+// systemd.exec(5))
 import { readNodeFile } from '../files/limited.js';
 import { isThere, resolveBelow } from '../files/rooted.js';
 import { CannotRun } from './cannot-run.js';
@@ -11,9 +12,7 @@ export type Account = {
   readonly shell: string;
 };
 
-/**
- * Whom a process runs as; both may be numbers. Throws CannotRun.
- */
+/** Returns the account that a process runs as. `user` and `group` may be names or numeric IDs. Throws CannotRun. */
 export function findAccount(
   root: string,
   user: string | undefined,
@@ -27,7 +26,7 @@ export function findAccount(
   return { ...account, gid: Number(gid) };
 }
 
-/** What programs ask their environment for. */
+/** The environment variables that describe the account to a program. */
 export function accountEnvironment(account: Account): Record<string, string> {
   const { name, home, shell } = account;
   return { HOME: home, USER: name, LOGNAME: name, SHELL: shell };
@@ -52,7 +51,7 @@ function findUser(root: string, user: string): Account {
   return { name: user, uid: Number(user), gid: Number(user), home: '/', shell: '/bin/sh' };
 }
 
-/** By its name, else by its number. */
+/** Finds an entry by name, or else by numeric ID. */
 function findLine(root: string, file: string, wanted: string): readonly string[] | undefined {
   const place = resolveBelow(root, file);
   if (!isThere(place)) return undefined;

@@ -1,5 +1,5 @@
-// Why a program could not be started. systemd learns it from the code with which the process ends before it
-// becomes the program. (systemd.exec(5), PROCESS EXIT CODES)
+// The error for a program that could not be started. In systemd, the forked process reports the
+// cause through its exit code, before it execs the program. (systemd.exec(5), PROCESS EXIT CODES)
 import { UnitError } from '../files/unit-file.js';
 
 const codes = {

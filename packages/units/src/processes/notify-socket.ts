@@ -1,15 +1,16 @@
-// The datagram socket on which a program of a unit says READY=1 and more. Node has no such sockets, and so
-// perl listens, which belongs to the base system of most distributions. (sd_notify(3))
+// The datagram socket on which a unit's programs send notifications such as READY=1. Node has no
+// Unix datagram sockets, so a Perl helper listens instead. Perl is in the base system of most
+// distributions. (sd_notify(3))
 import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
 export type NotifySocket = { close(): void };
 
-/** Never that of somebody's PATH. */
+/** Only the system's Perl is used, never one from the user's PATH. */
 const perl = ['/usr/bin/perl', '/bin/perl'].find((path) => existsSync(path));
 
-/** Why there can be no such sockets on this machine. */
+/** The reason why notify sockets are unavailable on this machine, if they are. */
 export const notifyProblem =
   perl === undefined
     ? 'services cannot send notifications, because Node.js has no Unix datagram sockets and this machine has ' +
@@ -17,8 +18,9 @@ export const notifyProblem =
     : undefined;
 
 /**
- * It binds the name in its working folder, so that the path may have any length; writes each message as a
- * line of hexadecimal digits; and ends with its input, which is to say with the supervisor.
+ * The helper binds a name relative to its working directory, so the full path may have any length.
+ * It prints each message as a line of hex digits. It exits when its stdin closes, that is, together
+ * with the supervisor.
  */
 const script = `use Socket;
 my $name = shift;
@@ -38,7 +40,7 @@ while (select($ready = $wanted, undef, undef, undef) > 0) {
 unlink $name;
 `;
 
-/** Resolves when it can be written to. */
+/** Resolves once the socket is ready to receive messages. */
 export function openNotifySocket(
   path: string,
   onNotification: (text: string) => void,
@@ -68,7 +70,7 @@ export function openNotifySocket(
   });
 }
 
-/** "READY=1\nSTATUS=text" by name. */
+/** Parses lines such as READY=1 and STATUS=text into a map by name. */
 export function parseNotification(text: string): ReadonlyMap<string, string> {
   const lines = text.split('\n').filter((line) => line.includes('='));
   return new Map(

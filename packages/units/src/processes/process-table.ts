@@ -1,8 +1,12 @@
-// The processes of this machine, for what groups do not tell: which start of a unit a process comes from,
-// whoever made it a session of its own, and how it is numbered where the unit runs. (proc(5))
+// Reads the host's process table for information that process groups do not provide. It finds the
+// unit invocation that a process belongs to, even if the process is in a new session, and its ID
+// inside the unit's PID namespace. (proc(5))
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 
-/** What runs for a process that was started: on this machine, and as it is numbered where it runs. */
+/**
+ * The IDs of the program behind a started process: `pid` on the host, and `inside` in the program's
+ * PID namespace.
+ */
 export type ProgramIds = { readonly pid: number; readonly inside: number };
 
 export type ListedProcess = ProgramIds & {
@@ -10,12 +14,12 @@ export type ListedProcess = ProgramIds & {
   readonly group: number;
 };
 
-/** The moment in which a process has no environment is short, unless it has to wait for a processor meanwhile. */
+/** A process's environment reads as empty only briefly, unless the process has to wait for a CPU at that moment. */
 const quickLooks = 100;
 const looksMax = 300;
 const nothing = new Int32Array(new SharedArrayBuffer(4));
 
-/** Those with this INVOCATION_ID in the environment that they were started with; no zombies. */
+/** Finds the processes that were started with this INVOCATION_ID in their environment. Excludes zombies. */
 export function processesOf(invocation: string): readonly ListedProcess[] {
   const mark = `INVOCATION_ID=${invocation}`;
   return pids().flatMap((pid) => {
@@ -24,31 +28,32 @@ export function processesOf(invocation: string): readonly ListedProcess[] {
   });
 }
 
-/** A process that is about to become another program shows none for a moment. */
+/** Retries on an empty result, because a process briefly shows no environment during exec. */
 function environmentOf(pid: number): readonly string[] {
   for (let looks = 0; looks < looksMax; looks += 1) {
     const text = read(pid, 'environ');
     if (text === undefined) return [];
     if (text !== '') return text.split('\0');
     if (hasNoEnvironment(pid)) return [];
-    // It may be ours that it waits for.
+    // Sleep, because the process may be waiting for the CPU that this loop occupies.
     if (looks >= quickLooks) Atomics.wait(nothing, 0, 0, 1);
   }
   return [];
 }
 
-/** It has ended, belongs to the kernel, or was started with none. */
+/** Whether the process has exited, is a kernel thread, or was started with an empty environment. */
 function hasNoEnvironment(pid: number): boolean {
   const fields = statOf(pid);
   const [state = 'X'] = fields;
   const [flags, code, start, end] = [fields[6], fields[23], fields[47], fields[48]].map(Number);
   const isOfKernel = ((flags ?? 0) & 0x0020_0000) !== 0;
-  // The environment of a new program is empty while the kernel lays it out. The address of its code comes after that.
+  // A new program's environment is also empty while the kernel sets it up. Its code address is set
+  // only after that.
   const isEmpty = start === end && end !== 0 && code !== 0;
   return state === 'Z' || state === 'X' || isOfKernel || isEmpty;
 }
 
-/** Undefined when it has ended. */
+/** Returns undefined if the process has exited. */
 export function readFamily(pid: number): Pick<ListedProcess, 'parent' | 'group'> | undefined {
   const [state, parent, group] = statOf(pid);
   if (state === undefined || state === 'Z' || state === 'X') return undefined;
@@ -66,7 +71,7 @@ function readProcess(pid: number): ListedProcess | undefined {
   return { pid, inside, ...family };
 }
 
-/** By its number among the process ids that another one sees. */
+/** Finds the process whose ID is `inside` in the PID namespace of `referencePid`. */
 export function findBeside(other: number, inside: number): ListedProcess | undefined {
   const space = spaceOf(other);
   if (space === undefined) return undefined;
@@ -90,7 +95,7 @@ export function pids(): readonly number[] {
     .map(Number);
 }
 
-/** From the state on, which is the third field. */
+/** Returns the fields of /proc/PID/stat, starting with the state, which is the third one. */
 function statOf(pid: number): readonly string[] {
   const stat = read(pid, 'stat');
   return stat?.slice(stat.lastIndexOf(')') + 2).split(' ') ?? [];
@@ -100,7 +105,7 @@ function read(pid: number, file: string): string | undefined {
   try {
     return readFileSync(`/proc/${pid}/${file}`, 'utf8');
   } catch {
-    // It has ended, or is somebody else's.
+    // The process has exited, or belongs to another user.
     return undefined;
   }
 }

@@ -1,5 +1,5 @@
-// The seam to the machine's processes: start one in a group of its own, signal groups, ask whether
-// a group has members. The real one is here; tests hand in their own.
+// The interface to the machine's processes, for starting one in its own group, signaling groups and
+// checking whether a group is alive. The real implementation is here, and tests inject their own.
 import { spawn } from 'node:child_process';
 import { closeSync, constants, openSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
@@ -17,21 +17,27 @@ export type ProcessRequest = {
   readonly argv0: string | undefined;
   readonly environment: Readonly<Record<string, string>>;
   readonly workingDirectory: string;
-  /** Output and errors are appended, where `stdio` names no other places. */
+  /** stdout and stderr are appended to this file, unless `stdio` redirects them. */
   readonly logFile: string;
   readonly stdio?: StdioFiles;
-  /** Lines for sh that change the limits of its own process, $$, before that becomes the program. */
+  /** Shell commands that change the limits of the shell's own process, $$, before it execs the program. */
   readonly setup?: string;
   readonly umask: number | undefined;
-  /** Files of this process that it gets as fd 3 and up; a pipe comes behind them. */
+  /** File descriptors of this process to pass as fd 3 and up. The readiness pipe follows them. */
   readonly sockets?: readonly number[];
-  /** Hands a pipe as fd 3, on which the process says READY=1 and by which it is owned. */
+  /**
+   * If set, the process gets a pipe as fd 3. It writes READY=1 to the pipe, which also ties its
+   * lifetime to its owner.
+   */
   readonly onReady: (() => void) | undefined;
-  /** It runs inside of the node's root, as this account: paths and environment are those there. */
+  /**
+   * If set, the process runs inside the node's root as this account, and paths and environment
+   * refer to that root.
+   */
   readonly account?: Account | undefined;
 };
 
-/** Places on this machine; nothing is read, and output goes to the log, where one is left out. */
+/** Paths on the host. Without `input` there is nothing to read, and an omitted output goes to the log. */
 export type StdioFiles = {
   readonly input?: string;
   readonly output?: OutputFile;
@@ -39,40 +45,52 @@ export type StdioFiles = {
 };
 export type OutputFile = { readonly path: string; readonly mode: 'write' | 'append' | 'truncate' };
 
-/** How a process ended; `code` 203 when it could not be started. Both are null where nobody knows. */
+/**
+ * How a process ended. `code` is 203 if it could not be started. `code` and `signal` are both null
+ * if the outcome is unknown.
+ */
 export type ProcessExit = {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
   readonly problem?: string;
-  /** What it, or a program that it called, was refused by this kind of node: the reason and the cure. */
+  /**
+   * Set if this kind of node denied something to the process or a program that it called. Gives the
+   * reason and the remedy.
+   */
   readonly refusal?: string;
 };
 
 export type StartedProcess = {
-  /** Also the number of its group; undefined when it could not be started. */
+  /** Also the process group ID. Undefined if the process could not be started. */
   readonly pid: number | undefined;
   /** Never rejects. */
   readonly exited: Promise<ProcessExit>;
-  /** Resolves when the program itself runs, where something has to be made ready for it first. */
+  /** Set if the program needs preparation first. Resolves once the program itself is running. */
   readonly begun?: Promise<void>;
 };
 
 export interface Processes {
   start(request: ProcessRequest): StartedProcess;
-  /** Undefined where the started process is the program, and while there is none yet. */
+  /**
+   * Returns the program that a started wrapper process runs. Undefined if the started process is
+   * the program itself, or the program is not running yet.
+   */
   programOf?(pid: number): ProgramIds | undefined;
-  /** To all members of a group, or to one process; one that is gone is no error. */
+  /** Signals all members of a group. As with `signalProcess`, a target that no longer exists is not an error. */
   signalGroup(group: number, signal: NodeJS.Signals): void;
   signalProcess(pid: number, signal: NodeJS.Signals): void;
-  /** False when nothing but zombies is left. */
+  /** False if only zombies remain. */
   isGroupAlive(group: number): boolean;
   /** False for a zombie. */
   isProcessAlive(pid: number): boolean;
-  /** What comes from one start of a unit and runs, whatever group it is in. */
+  /** Lists the running processes of one invocation of a unit, regardless of their group. */
   processesOf?(invocation: string): readonly ListedProcess[];
-  /** By its number where units run; left out where that is this machine, with everybody's processes. */
+  /**
+   * Finds a process by its ID in the units' PID namespace. Omitted if units share the host's
+   * namespace with all other processes.
+   */
   find?(inside: number): ListedProcess | undefined;
-  /** A datagram socket at a place of this machine, which programs of units write to (sd_notify(3)). */
+  /** Opens a datagram socket at a host path, for notifications from the units' programs (sd_notify(3)). */
   listen(path: string, onNotification: (text: string) => void): Promise<NotifySocket>;
 }
 
@@ -99,7 +117,10 @@ export const machineProcesses: Processes = {
   listen: openNotifySocket,
 };
 
-/** Starts it on this machine; `onPipe` gets the other end of its last file. */
+/**
+ * Starts the process on the host. `onPipe` receives the other end of the pipe that is passed as its
+ * last file descriptor.
+ */
 export function startProcess(
   request: ProcessRequest,
   onPipe: ((pipe: Duplex) => void) | undefined,
@@ -126,7 +147,7 @@ export function startProcess(
       openFor(what, path, outputFlags[mode]);
     const input = stdio.input === undefined ? 'ignore' : openFor('STDIN', stdio.input, 'r');
     const output = stdio.output === undefined ? log() : write('STDOUT', stdio.output);
-    // Two would each have a place of its own in the file, and write over each other.
+    // Share one descriptor. Two would have separate file offsets and overwrite each other.
     const isShared = stdio.errors !== undefined && stdio.errors.path === stdio.output?.path;
     const errors = isShared
       ? output
@@ -168,14 +189,14 @@ const streams = {
 } as const;
 type Stream = keyof typeof streams;
 
-/** As systemd opens them: `write` begins at the start and keeps what is behind. */
+/** The same flags as in systemd. `write` starts at offset 0 without truncating the file. */
 const outputFlags = {
   write: constants.O_WRONLY | constants.O_CREAT,
   append: 'a',
   truncate: 'w',
 } as const;
 
-/** With `setup` sh changes itself first, and becomes the program. */
+/** With `setup`, the command is a shell that runs the setup and then execs the program. */
 function commandOf({
   file,
   words,
@@ -206,11 +227,11 @@ function send(target: number, signal: NodeJS.Signals): void {
   try {
     process.kill(target, signal);
   } catch {
-    // It is gone.
+    // The target has already exited.
   }
 }
 
-/** Zombies that nobody reaps keep a group's number; they do not count. */
+/** Unreaped zombies keep a group ID alive, but do not count as members. */
 function hasMember(group: number): boolean {
   try {
     return pids().some((pid) => readFamily(pid)?.group === group);

@@ -1,20 +1,20 @@
-// One program of the machine that is run to its end.
+// Runs a program on this machine to completion.
 import { execFile } from 'node:child_process';
 
 export type Finished = {
-  /** 127 when there is no such program. */
+  /** 127 if the program does not exist. */
   readonly code: number;
   readonly output: string;
 };
 
-/** Runs one program to its end, with `input` on its stdin; stdout and stderr are one text. */
+/** Runs a program to completion, with `input` on its stdin. The output combines stdout and stderr. */
 export type Run = (
   program: string,
   words: readonly string[],
   options?: { readonly input?: string },
 ) => Promise<Finished>;
 
-/** `systemctl show` of all units is long. */
+/** Large enough for `systemctl show` of all units. */
 const outputBytesMax = 64 * 1024 * 1024;
 
 export const runProgram: Run = (program, words, options = {}) =>
@@ -25,12 +25,12 @@ export const runProgram: Run = (program, words, options = {}) =>
       const output = `${stdout}${stderr}`;
       resolve({ code, output: output === '' && error !== null ? error.message : output });
     });
-    // A program that ends without reading is no trouble of ours.
+    // It is not an error if the program exits without reading its input.
     child.stdin?.on('error', () => undefined);
     child.stdin?.end(options.input ?? '');
   });
 
-/** The reason in the output of a program that failed. */
+/** Returns the last non-empty line of a failed program's output, which gives the reason. */
 export function lastLine(output: string): string {
   const lines = output.split('\n').filter((line) => line.trim() !== '');
   return lines.at(-1)?.trim() ?? 'no reason given';

@@ -1,5 +1,5 @@
-// The log of a unit as entries of a journal: what its programs printed, and what the supervisor said of it.
-// A line that a program printed without a time has that of the line before it.
+// Parses a unit's log into journal entries, from both its programs and the supervisor, and formats
+// them. A program's line without a timestamp inherits that of the previous line.
 import { isOfSupervisor } from '../services/unit-journal.js';
 
 export type Entry = {
@@ -11,7 +11,7 @@ export type Entry = {
   readonly message: string;
 };
 
-/** `previousTime` is the time of the line before them. */
+/** `previousTime` is the timestamp of the line that precedes `lines`. */
 export function entriesOf(
   unit: string,
   lines: readonly string[],
@@ -31,7 +31,7 @@ export function entriesOf(
   });
 }
 
-/** Undefined for a line of a program that only looks like one of the supervisor. */
+/** Returns undefined for a program's line that only resembles a supervisor line. */
 function parseFields(line: string): Readonly<Record<string, string | undefined>> | undefined {
   try {
     return JSON.parse(line) as Readonly<Record<string, string | undefined>>;
@@ -40,7 +40,7 @@ function parseFields(line: string): Readonly<Record<string, string | undefined>>
   }
 }
 
-/** Our own programs write the time first. */
+/** Corral's own programs log the time as the first field. */
 function timeOf(line: string): number | undefined {
   const [, text] = /^\{"time":"([^"]+)"/.exec(line) ?? [];
   const time = Date.parse(text ?? '');
@@ -50,7 +50,7 @@ function timeOf(line: string): number | undefined {
 export const formats = ['short', 'short-iso', 'cat', 'json'] as const;
 export type Format = (typeof formats)[number];
 
-/** As journalctl(1) has it under --output. */
+/** Formats an entry like journalctl(1) with --output. */
 export function formatEntry(entry: Entry, format: Format, hostname: string): string {
   const { unit, time, message } = entry;
   const name = entry.isOfSupervisor ? 'systemd[1]' : unit.replace(/\.[a-z]+$/, '');
@@ -75,13 +75,13 @@ export function formatEntry(entry: Entry, format: Format, hostname: string): str
   }
 }
 
-/** Dec 20 11:36:48 */
+/** Formats a time like `Dec 20 11:36:48`. */
 function shortTime(time: number): string {
   const [, month = '', day = '', , clock = ''] = new Date(time).toString().split(' ');
   return `${month} ${day} ${clock}`;
 }
 
-/** 2026-12-20T11:36:48+0000 */
+/** Formats a time like `2026-12-20T11:36:48+0000`. */
 function isoTime(time: number): string {
   const date = new Date(time);
   const offset = /GMT([+-]\d{4})/.exec(date.toString())?.[1] ?? '+0000';

@@ -1,5 +1,5 @@
-// Reads the log of a unit piece by piece. Held are one piece and a line that has no end yet, however long the log is,
-// and each byte is read once, also when a line grows slowly.
+// Reads a unit's log in chunks. Only one chunk and one incomplete line are held in memory, however
+// long the log is. Each byte is read once, even if a line grows slowly.
 import { LineSplitter } from '@corral/kit';
 import type { NodeControl } from '../control/node-control.js';
 import { entriesOf } from './journal-entries.js';
@@ -12,24 +12,27 @@ export class JournalReader {
   readonly #unit: string;
   #splitter = new LineSplitter();
   #next: number;
-  /** The first line of what is read is a part of one. */
+  /** Set when reading started in the middle of a line, which is then dropped. */
   #isPart = false;
-  /** That of the last entry. */
+  /** The timestamp of the last entry. */
   #time: number | undefined;
 
-  /** `from` as in `UnitLogs.read`. */
+  /** `from` has the same meaning as in `UnitLogs.read`. */
   constructor(logs: Logs, unit: string, from = 0) {
     this.#logs = logs;
     this.#unit = unit;
     this.#next = from;
   }
 
-  /** What has come since the last time; with `isFinalRead` also a line without an end. `now` is for lines without a time. */
+  /**
+   * Yields the entries added since the last read. With `isFinalRead`, an unterminated last line is
+   * included. `now` is the fallback for lines without a timestamp.
+   */
   async *read(now: number, isLast = false): AsyncGenerator<readonly Entry[], void, undefined> {
     for (;;) {
       const { from, bytes, size } = await this.#logs.read(this.#unit, this.#next);
       if (from !== this.#next) {
-        // The log was begun anew, or this is the first look at its end.
+        // The log was started afresh, or this is the first read from a negative offset.
         this.#splitter = new LineSplitter();
         this.#isPart = from > 0;
       }
@@ -53,8 +56,8 @@ export class JournalReader {
 const tailBytes = 64 * 1024;
 
 /**
- * The last entries of a log, in their order, and all of them where `count` is infinite. The reader goes on behind
- * them.
+ * Returns the last `count` entries of a log in order, or all if `count` is infinite, and a reader
+ * that continues after them.
  */
 export async function lastEntries(
   logs: Logs,
@@ -76,7 +79,7 @@ export async function lastEntries(
       for (const entry of more) entries.push(entry);
       if (entries.length > count) entries = count === 0 ? [] : entries.slice(-count);
     }
-    // One more tells the time of those that have none.
+    // Require one extra entry, which provides the timestamp for following lines that have none.
     if (isAll || seen > count) return { entries, reader };
   }
 }
@@ -87,7 +90,7 @@ type Head = {
   at: number;
 };
 
-/** Several logs as one in the order of time, in pieces. */
+/** Merges several logs in timestamp order, and yields the result in batches. */
 export async function* inOrder(
   logs: readonly AsyncGenerator<readonly Entry[], void, undefined>[],
 ): AsyncGenerator<readonly Entry[], void, undefined> {
@@ -110,7 +113,7 @@ export async function* inOrder(
   }
 }
 
-/** Each of them has an entry left. */
+/** Every cursor must have an entry left. */
 function earliest(heads: readonly Head[]): Head {
   const timeOf = ({ entries, at }: Head): number => entries[at]?.time ?? Infinity;
   return heads.reduce((first, head) => (timeOf(head) < timeOf(first) ? head : first));

@@ -1,4 +1,5 @@
-// What the programs `systemctl` and `journalctl` of a node share: their surroundings, words and errors.
+// The context, argument parsing and error handling shared by a node's `systemctl` and `journalctl`
+// programs.
 import { hostname } from 'node:os';
 import { parseArgs } from 'node:util';
 import { argumentsMessage, errorMessage, systemClock } from '@corral/kit';
@@ -16,7 +17,7 @@ export type Surroundings = {
   readonly stderr: (text: string) => void;
 };
 
-/** Those of a program that runs on a node; undefined where there is no such node. */
+/** Returns undefined if the program is not running on a process node. */
 export function surroundingsOf({ env, stdout, stderr }: NodeJS.Process): Surroundings | undefined {
   const path = findControl(env);
   if (path === undefined) return undefined;
@@ -38,7 +39,7 @@ type Option = {
 };
 type Options = Readonly<Record<string, Option>>;
 
-/** What the options of a command line say, by their names. */
+/** The parsed option values of a command line, by name. */
 export type Values<T extends Options> = {
   readonly [Name in keyof T]?: T[Name] extends { readonly multiple: true }
     ? readonly string[]
@@ -47,7 +48,7 @@ export type Values<T extends Options> = {
       : string;
 };
 
-/** A command line that the program does not take. */
+/** An invalid command line. */
 export class UsageError extends Error {}
 
 /** Throws UsageError. */
@@ -63,7 +64,10 @@ export function parseWords<const T extends Options>(
   }
 }
 
-/** The exit code. Whatever is thrown is told on stderr, as by the program NAME. */
+/**
+ * Returns the exit code of `run`. If it throws, prints the error to stderr and returns 1. Usage
+ * errors are prefixed with the program's `name`.
+ */
 export async function runProgramOf(
   name: string,
   { stderr }: Surroundings,
@@ -77,7 +81,7 @@ export async function runProgramOf(
   }
 }
 
-/** `web` is `web.service`. */
+/** Completes a name such as `web` to `web.service`. */
 export function unitNameOf(word: string): string {
   const name = word.startsWith('/') ? word.slice(word.lastIndexOf('/') + 1) : word;
   return isUnitName(name) || isPattern(name) ? name : `${name}.service`;
@@ -87,7 +91,7 @@ function isPattern(word: string): boolean {
   return /[*?[]/.test(word);
 }
 
-/** The names that are given, and those in `knownNames` that a pattern means. */
+/** Returns the unit names in `args`, with each pattern expanded to its matches in `knownNames`. */
 export function expandNames(words: readonly string[], known: readonly string[]): readonly string[] {
   const names = words.map(unitNameOf).flatMap((name) => {
     if (!isPattern(name)) return [name];

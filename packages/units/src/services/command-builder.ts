@@ -1,5 +1,5 @@
-// From an Exec line to what a process needs: environment, specifiers, variables, program, folder.
-// (systemd.exec(5))
+// Turns an Exec line into a process request, by resolving its environment, specifiers, variables,
+// program and working directory. (systemd.exec(5))
 import { relative } from 'node:path';
 import { heldPipeVariable } from '@corral/kit';
 import { readText } from '../files/load.js';
@@ -18,49 +18,55 @@ import type { Account } from '../processes/accounts.js';
 import { CannotRun } from '../processes/cannot-run.js';
 import type { ProcessRequest } from '../processes/processes.js';
 
-/** How what a unit says is turned into what a process on this machine needs. */
+/** Translates a unit's settings into what a process on the host needs. */
 export type ProcessMapping = {
-  /** Where the node's socket units listen; without one they have only paths. */
+  /** The address on which the node's socket units listen. Without one, they can only listen on paths. */
   readonly address?: string;
   readonly specifiers: Omit<SpecifierValues, 'unit'>;
-  /** Set for every process of the node; the unit's own values come after it. */
+  /** Set for every process of the node. The unit's own variables override it. */
   readonly baseEnvironment: Readonly<Record<string, string>>;
-  /** `folder` is the working folder of the program, here and below. */
+  /** In this method and in `mapWords`, `workingDir` is the program's working directory. */
   mapEnvironment(
     environment: Readonly<Record<string, string>>,
     folder: string,
   ): Record<string, string>;
-  /** What of that a program on this machine gets; left out where it gets all. */
+  /** Selects the variables that a program on the host receives. If omitted, it receives all of them. */
   passOn?(environment: Readonly<Record<string, string>>, path: string): Record<string, string>;
-  /** The program and the words before the unit's own; undefined when there is none. */
+  /**
+   * Returns the executable and the arguments that precede the unit's own, or undefined if the
+   * program does not exist.
+   */
   resolveExecutable(
     path: string,
   ): { readonly file: string; readonly words: readonly string[] } | undefined;
-  /** What the words of a program on this machine mean there; left out where they mean the same. */
+  /** Translates a program's arguments for the host. Omitted if they need no translation. */
   mapWords?(
     words: readonly string[],
     folder: string,
     program: { readonly path: string; readonly environment: Readonly<Record<string, string>> },
   ): readonly string[];
-  /** True for servers that hold the owner's pipe and say READY=1 on it. */
+  /** Whether `path` is one of Corral's servers, which hold their owner's pipe and write READY=1 to it. */
   isOwnServer(path: string): boolean;
-  /** Left out where every program runs on this machine. */
+  /** Omitted if every program runs directly on the host. */
   readonly inside?: InsideMapping;
 };
 
-/** Programs that run inside of the node's root, where paths are those that the unit names. */
+/** The mapping for programs that run inside the node's root, where the unit's paths apply unchanged. */
 export type InsideMapping = {
   runsInside(path: string, words: readonly string[]): boolean;
-  /** Why a program can run neither inside nor on this machine, as far as that is known. */
+  /** Returns the reason, if one is known, why a program can run neither inside the root nor on the host. */
   problem(path: string, words: readonly string[]): string | undefined;
-  /** Why a unit with these commands cannot be started; asked before its start. */
+  /**
+   * Called before a start. Resolves with the reason why a unit with these commands cannot start, if
+   * there is one.
+   */
   refusal(lines: readonly ExecLine[], unit: string): Promise<string | undefined>;
   mapEnvironment(environment: Readonly<Record<string, string>>): Record<string, string>;
 };
 
-/** A socket that a program finds open when it starts. (sd_listen_fds(3)) */
+/** An open socket that a program inherits when it starts. (sd_listen_fds(3)) */
 export type PassedSocket = {
-  /** In this process. */
+  /** The descriptor in the supervisor's process. */
   readonly fd: number;
   readonly name: string;
 };
@@ -71,11 +77,11 @@ type CommandBuilderOptions = {
   readonly root: string;
   readonly logFile: string;
   readonly mapping: ProcessMapping;
-  /** For the main program alone. */
+  /** Passed only to the main program. */
   readonly sockets?: () => readonly PassedSocket[];
 };
 
-/** Builds the commands of one unit; files are read each time. */
+/** Builds the process requests of one unit. Files are reread for every command. */
 export class CommandBuilder {
   readonly #options: CommandBuilderOptions;
 
@@ -87,14 +93,14 @@ export class CommandBuilder {
     return this.#options.mapping.isOwnServer(this.expand(line.path));
   }
 
-  /** Its main program runs on this machine, as whoever runs the supervisor. */
+  /** Whether User= has no effect, because the main program runs on the host as the supervisor's user. */
   get ignoresUser(): boolean {
     const { service, mapping } = this.#options;
     const path = this.expand(service.execStart[0]?.path ?? '');
     return service.user !== undefined && mapping.inside?.runsInside(path, []) !== true;
   }
 
-  /** Makes the folders that the service asks for. */
+  /** Creates the directories that the service requests. */
   makeFolders(): void {
     const { service, root, mapping } = this.#options;
     if (service.folders.length === 0) return;
@@ -109,21 +115,21 @@ export class CommandBuilder {
     removeFolders(this.#folders(), this.#options.root, isRestarted);
   }
 
-  /** Throws CannotRun where systemd starts a process that ends before it becomes the program. */
+  /** Throws CannotRun in the cases where systemd's forked process would exit before it execs the program. */
   build(
     line: ExecLine,
     onReady: (() => void) | undefined,
     extra: Readonly<Record<string, string>>,
   ): ProcessRequest {
     const { service, sockets } = this.#options;
-    // Our own servers open their ports themselves.
+    // Corral's own servers open their ports themselves.
     const isForMain = onReady === undefined && service.execStart.includes(line);
     const passed = (isForMain ? sockets?.() : undefined) ?? [];
     if (passed.length === 0) return this.#build(line, onReady, extra);
     const names = passed.map(({ name }) => name).join(':');
     const variables = { LISTEN_FDS: String(passed.length), LISTEN_FDNAMES: names };
     const request = this.#build(line, onReady, { ...extra, ...variables });
-    // Only the process itself knows its number before it becomes the program.
+    // Only the new process knows its PID before the exec, so its shell sets LISTEN_PID.
     const setup = [request.setup, 'LISTEN_PID=$$', 'export LISTEN_PID'];
     return {
       ...request,
@@ -190,7 +196,7 @@ export class CommandBuilder {
     };
   }
 
-  /** The socket of sd_notify(3) as a program on this machine finds it. */
+  /** Rewrites the path of the sd_notify(3) socket for a program that runs on the host. */
   #outside(extra: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
     const socket = extra['NOTIFY_SOCKET'];
     if (socket === undefined) return extra;
@@ -264,7 +270,7 @@ export class CommandBuilder {
       const equals = text.indexOf('=');
       const name = equals < 0 ? text : text.slice(0, equals);
       if (equals < 0 || environment[name] === text.slice(equals + 1)) {
-        // Rebuilt by the mapping; a value that is undefined is not passed on.
+        // Delete the key. The mapping rebuilds the environment, and an unset variable is not passed on.
         Reflect.deleteProperty(environment, name);
       }
     }
@@ -284,7 +290,7 @@ export class CommandBuilder {
     throw new CannotRun('CHDIR', `${why}. Create it, or write -${path} if it is optional`);
   }
 
-  /** Fills in %-specifiers. */
+  /** Expands %-specifiers. */
   expand(text: string): string {
     const { name, mapping } = this.#options;
     return expandSpecifiers(text, { ...mapping.specifiers, unit: name }, name);

@@ -1,4 +1,4 @@
-// How a command of a unit ended, in words for people and as systemd's result.
+// Describes how a unit's command ended, both as human-readable text and as a systemd result.
 import { UnitError } from '../files/unit-file.js';
 import { CannotRun } from '../processes/cannot-run.js';
 import type { ProcessExit } from '../processes/processes.js';
@@ -14,14 +14,14 @@ export class CommandFailed extends UnitError {
   }
 }
 
-/** A service did not keep to what Type= says. */
+/** The service did not follow the startup protocol of its Type=. */
 export class ProtocolBroken extends UnitError {
   constructor(message: string) {
     super('E_UNIT_START', message);
   }
 }
 
-/** "exited with 1", and why that could not be otherwise where it is known. */
+/** Returns text such as "exited with 1", followed by the cause if it is known. */
 export function describeExit({ code, signal, problem, refusal }: ProcessExit): string {
   if (problem !== undefined) return `cannot be run: ${problem}`;
   if (code === null && signal === null) return 'exited with an unknown status';
@@ -29,7 +29,7 @@ export function describeExit({ code, signal, problem, refusal }: ProcessExit): s
   return refusal === undefined ? how : `${how} (${refusal})`;
 }
 
-/** A program that ended well, and should not have, has not kept to what Type= says. */
+/** A program that exits successfully when it should have kept running violates the protocol of its Type=. */
 export function resultFrom(error: unknown): Result {
   if (error instanceof ProtocolBroken) return 'protocol';
   if (error instanceof CannotRun) return 'exit-code';

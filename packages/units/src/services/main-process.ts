@@ -1,5 +1,6 @@
-// The main process of a service: when it is up, as Type= says; which one it is where it forks; and whether
-// it says in time that it lives. (systemd.service(5), Type=, PIDFile=, WatchdogSec=; sd_notify(3))
+// Tracks a service's main process. Detects readiness according to Type=, identifies the main
+// process of a forking service, and runs the watchdog. (systemd.service(5), Type=, PIDFile=,
+// WatchdogSec=; sd_notify(3))
 import { errorMessage } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
 import { readNodeFile } from '../files/limited.js';
@@ -16,7 +17,7 @@ import { CommandFailed, ProtocolBroken } from './command-failed.js';
 import type { ServiceCommands } from './service-commands.js';
 import type { ServiceProcesses } from './service-processes.js';
 
-/** How often a file is looked for that a program has yet to write. */
+/** How often to check for a PID file that the program has not written yet. */
 const pidFilePollMs = 100;
 
 type MainProcessOptions = {
@@ -28,9 +29,9 @@ type MainProcessOptions = {
   readonly listen: Processes['listen'];
   readonly clock: Clock;
   readonly onExit: (exit: ProcessExit) => void;
-  /** What it says about itself. */
+  /** Receives the service's STATUS= text. */
   readonly onStatus: (text: string) => void;
-  /** It has not said in time that it lives. */
+  /** Called when the service misses its watchdog deadline. */
   readonly onWatchdogTimeout: () => void;
 };
 
@@ -39,14 +40,14 @@ export class MainProcess {
   #socket: NotifySocket | undefined;
   #watchdog: Timer | undefined;
   #markReady = (): void => undefined;
-  /** Another one for each start, none after its end. */
+  /** A token that identifies the current start. Undefined after `close`. */
   #run: object | undefined;
 
   constructor(options: MainProcessOptions) {
     this.#options = options;
   }
 
-  /** Before the first command: all of them may have to be heard. */
+  /** Opens the notify socket. Call this before the first command, because any command may send notifications. */
   async listen(invocation: string): Promise<void> {
     const { service, root, builder, commands, listen } = this.#options;
     this.close();
@@ -73,14 +74,14 @@ export class MainProcess {
     });
   }
 
-  /** Resolves when the service is up; `signal` ends what waits for a file. */
+  /** Resolves when the service is up. `signal` aborts the wait for a PID file. */
   async start(line: ExecLine, signal: AbortSignal): Promise<void> {
     if (this.#options.service.type === 'forking') await this.#startForking(line, signal);
     else await this.#startDirectly(line);
     this.#armWatchdog();
   }
 
-  /** Nobody is heard any more. */
+  /** Stops listening for notifications and cancels the watchdog. */
   close(): void {
     this.#watchdog?.cancel();
     this.#watchdog = undefined;
@@ -124,7 +125,7 @@ export class MainProcess {
     await commands.run(line);
     const main =
       service.pidFile === undefined ? this.#guessMain() : await this.#readPidFile(signal);
-    // Where nobody knows which one it is the service lives until all have ended.
+    // Without a known main process, the service is up until all its processes have exited.
     processes.setMain(main && processes.adopt(main), onExit);
     const run = this.#run;
     if (main !== undefined) return;
@@ -133,7 +134,7 @@ export class MainProcess {
     });
   }
 
-  /** The only process that no other one of the service has started. */
+  /** Guesses that the main process is the only one whose parent is not part of the service. */
   #guessMain(): ListedProcess | undefined {
     const { service, processes } = this.#options;
     const all = processes.list();
@@ -144,7 +145,7 @@ export class MainProcess {
   async #readPidFile(signal: AbortSignal): Promise<ListedProcess | undefined> {
     const { service, root, processes, builder, clock } = this.#options;
     const path = builder.expand(service.pidFile ?? '');
-    // Two looks, since one process may end while it starts the next.
+    // Require two empty polls in a row, because one process may exit just as it starts the next.
     for (let wasEmpty = false; ;) {
       const number = readNumber(resolveBelow(root, path));
       const found = number === undefined ? undefined : processes.find(number);
@@ -172,7 +173,7 @@ export class MainProcess {
     if (note.get('READY') === '1') this.#markReady();
   }
 
-  /** Begins anew with each sign of life. */
+  /** Restarts the watchdog timer. Called for every keep-alive. */
   #armWatchdog(): void {
     const { service, clock, onWatchdogTimeout } = this.#options;
     this.#watchdog?.cancel();

@@ -1,5 +1,5 @@
-// When a service starts again: Restart= by the way it ended, and how often it may. Pure.
-// (systemd.service(5), the table of Restart=; systemd.unit(5), StartLimitIntervalSec=)
+// Decides whether a service restarts, from Restart= and the way it exited, and limits its start
+// rate. Pure. (systemd.service(5), the table of Restart=; systemd.unit(5), StartLimitIntervalSec=)
 import { constants } from 'node:os';
 import type { Service } from '../options/service.js';
 import type { ProcessExit } from '../processes/processes.js';
@@ -28,7 +28,10 @@ const coreSignals = new Set([
   'SIGTRAP',
 ]);
 
-/** Code 0, an orderly signal but for a oneshot, or one of SuccessExitStatus=; not an end of which nobody knows how it was. */
+/**
+ * An exit is clean with code 0, a status in SuccessExitStatus=, or one of `cleanSignals` unless the
+ * service is a oneshot. An unknown status is not clean.
+ */
 export function isCleanExit(exit: ProcessExit, service: Service): boolean {
   if (exit.code === 0) return true;
   if (service.type !== 'oneshot' && exit.signal !== null && cleanSignals.has(exit.signal))
@@ -41,7 +44,7 @@ export function resultOf(exit: ProcessExit): Result {
   return coreSignals.has(exit.signal) ? 'core-dump' : 'signal';
 }
 
-/** What Restart= says about an end that nobody asked for. */
+/** Whether Restart= calls for a restart after an exit that was not requested. */
 export function mayRestart(
   service: Service,
   result: Result,
@@ -77,11 +80,11 @@ function isListed({ code, signal }: ProcessExit, listed: ReadonlySet<string>): b
   return listed.has(signal) || listed.has(String(constants.signals[signal]));
 }
 
-/** At most `startLimitBurst` starts within `startLimitMs`. An interval of 0 is no limit. */
+/** Allows at most `startLimitBurst` starts within `startLimitMs`. An interval of 0 disables the limit. */
 export class StartLimit {
   #starts: readonly number[] = [];
 
-  /** False when it is one too many. Starts that were refused do not count. */
+  /** Records a start, or returns false if it would exceed the limit. Rejected starts do not count. */
   take(now: number, service: Pick<Service, 'startLimitBurst' | 'startLimitMs'>): boolean {
     if (service.startLimitMs === 0) return true;
     const recent = this.#starts.filter((at) => now - at < service.startLimitMs);

@@ -1,5 +1,5 @@
-// One service: the commands of its start and stop, readiness, restarts, and the end of everything
-// that it started. (systemd.service(5), systemd.kill(5))
+// The lifecycle of one service, covering its start and stop commands, readiness, restarts, and the
+// termination of all its processes. (systemd.service(5), systemd.kill(5))
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import type { JobResult } from '../manager/unit-manager.js';
@@ -25,7 +25,7 @@ type RunningServiceOptions = {
   readonly startLimit: StartLimit;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The unit's own log. */
+  /** The unit's log. */
   readonly journal: Logger;
   /** Shown while the service is active. */
   readonly note: string | undefined;
@@ -38,25 +38,28 @@ export class RunningService {
   readonly #processes: ServiceProcesses;
   readonly #commands: ServiceCommands;
   readonly #main: MainProcess;
-  /** How it ended the last time. */
+  /** Describes how the service last ended. */
   #lastEnd: string | undefined;
   #wanted = false;
   #restart: Timer | undefined;
-  /** Ends it when it runs for too long. */
+  /** Kills the service when it has run for too long. */
   #lifetime: Timer | undefined;
-  /** Ends what a start waits for. */
+  /** Aborts whatever the current start is waiting for. */
   #starting = new AbortController();
-  /** While a start goes on the end of the main process is kept, and judged when it is over. */
+  /**
+   * During a start, an exit of the main process is saved in `#exitDuringStart` and handled when the
+   * start completes.
+   */
   #isStarting = false;
-  /** Some of what the last stop waited for was still there when its time was over. */
+  /** Whether the last stop timed out while something was still running. */
   #hadToKill = false;
   #ended: ProcessExit | undefined;
-  /** Why it was ended, where it was. */
+  /** Set if the supervisor killed the service, with the reason. */
   #cause: { readonly result: Result; readonly how: string } | undefined;
-  /** What it said about itself. */
+  /** The service's last STATUS= text. */
   #status: string | undefined;
   #stopping: Promise<void> | undefined;
-  /** What goes on after an end, before the next start. */
+  /** The cleanup after an exit, which the next start waits for. */
   #cleanup: Promise<void> = Promise.resolve();
 
   constructor(options: RunningServiceOptions) {
@@ -86,22 +89,25 @@ export class RunningService {
     });
   }
 
-  /** The main process: its program, where another waits for that. */
+  /** The host PID of the main process, or of the actual program if the main process is a wrapper. */
   get pid(): number | undefined {
     return this.#processes.program?.pid ?? this.#processes.main;
   }
 
-  /** The same as the node numbers it: $MAINPID of its commands. */
+  /** The same process's PID inside the node, which commands see as $MAINPID. */
   get pidInside(): number | undefined {
     return this.#processes.program?.inside ?? this.#processes.main;
   }
 
-  /** ExecStartPre, ExecStart, ExecStartPost; resolves when the service is active, or is not. */
+  /**
+   * Runs ExecStartPre, ExecStart and ExecStartPost. Resolves once the service has become active, or
+   * has failed to.
+   */
   async start(): Promise<JobResult> {
     this.#wanted = true;
     const { name, service, clock, startLimit, note, journal } = this.#options;
     if (!startLimit.take(clock.now(), service)) {
-      // Why it had to be started so often is the reason that helps.
+      // Include the last exit, because the cause of the repeated starts is the useful part.
       const why = this.#lastEnd === undefined ? '' : `${this.#lastEnd}; `;
       const reason = `${why}started too often (start limit hit)`;
       this.state.set('failed', 'failed', { result: 'start-limit-hit', reason });
@@ -122,7 +128,7 @@ export class RunningService {
     const deadline = clock.setTimer(service.timeoutStartMs, () => {
       watch.isLate = true;
       this.#starting.abort();
-      // A start waits for its command, which KillMode= may spare.
+      // The start waits for its command, which KillMode= may spare, so follow up with SIGKILL.
       void this.#processes.end().then(() => this.#processes.signalAll('SIGKILL'));
     });
     try {
@@ -135,7 +141,7 @@ export class RunningService {
       if (watch.isLate || !(error instanceof CommandFailed)) {
         journal.warn(`${name}: Failed with result '${result}'.`, { reason: how });
       }
-      // A unit that says what nobody can do will not say anything else the next time.
+      // An invalid or unsupported unit would fail in the same way on every restart.
       const isHopeless = error instanceof UnitError && error.code !== 'E_UNIT_START';
       this.#end(result, how, { isHopeless });
       return watch.isLate ? 'timeout' : 'failed';
@@ -147,7 +153,7 @@ export class RunningService {
     return this.#finishStart();
   }
 
-  /** False where ExecCondition= says that it shall not start. */
+  /** Returns false if ExecCondition= prevents the start. */
   async #runCommands(): Promise<boolean> {
     const { service, builder } = this.#options;
     const commands = this.#commands;
@@ -169,7 +175,10 @@ export class RunningService {
     return true;
   }
 
-  /** Which command says no: one that exits with 1 to 254. Another end is a failure. */
+  /**
+   * Returns a reason if a condition command exits with 1 to 254. Any other unsuccessful exit is a
+   * failure and throws.
+   */
   async #askCondition(): Promise<string | undefined> {
     try {
       await this.#commands.runAll(this.#options.service.execCondition);
@@ -181,12 +190,12 @@ export class RunningService {
     }
   }
 
-  /** The next part of a start, unless a stop has come. */
+  /** Sets the sub-state of the start, unless a stop has been requested. */
   #nowIn(sub: string): void {
     if (this.#wanted) this.state.set('activating', sub);
   }
 
-  /** A simple service has started once its process runs, however soon it ends. */
+  /** A simple service counts as started once its process runs, however quickly it exits. */
   #finishStart(): JobResult {
     const { name, service, note, journal, clock } = this.#options;
     const ended = this.#ended;
@@ -210,7 +219,7 @@ export class RunningService {
     return 'done';
   }
 
-  /** The main process has to end, and that is the result, however it does. */
+  /** Kills the main process, and records `result` regardless of how the process then exits. */
   #endFor(result: Result, signal: NodeJS.Signals): void {
     const { service, clock, journal, name } = this.#options;
     if (!this.#wanted || this.#processes.main === undefined || this.#cause !== undefined) return;
@@ -227,7 +236,10 @@ export class RunningService {
     });
   }
 
-  /** ExecStop, KillSignal by KillMode, SIGKILL after TimeoutStopSec, ExecStopPost. */
+  /**
+   * Runs ExecStop, sends KillSignal according to KillMode and SIGKILL after TimeoutStopSec, then
+   * runs ExecStopPost.
+   */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop().finally(() => {
       this.#stopping = undefined;
@@ -235,7 +247,7 @@ export class RunningService {
     return this.#stopping;
   }
 
-  /** A stop goes on; a start that comes now waits for its end. */
+  /** True while a stop is in progress. A new start waits for it to finish. */
   get isStopping(): boolean {
     return this.#stopping !== undefined;
   }
@@ -265,7 +277,7 @@ export class RunningService {
     } else this.state.set('inactive', 'dead', { reason: undefined });
   }
 
-  /** Nothing of it starts any more. */
+  /** Cancels the start in progress and any scheduled restart. */
   #giveUp(): void {
     this.#wanted = false;
     this.#hadToKill = false;
@@ -274,14 +286,14 @@ export class RunningService {
     this.#starting.abort();
   }
 
-  /** ExecReload. A unit without one, or that is not up, cannot do it. */
+  /** Runs ExecReload. Fails if the unit has none or is not active. */
   async reload(): Promise<JobResult> {
     const { execReload, timeoutStartMs } = this.#options.service;
     const { active, sub } = this.state;
     if (active !== 'active' || execReload.length === 0) return 'failed';
     this.state.set('reloading', 'reload');
     const isDone = await this.#commands.runWithin(timeoutStartMs, execReload);
-    // It may have ended or been stopped meanwhile.
+    // The service may have exited or been stopped during the reload.
     if (this.state.sub === 'reload') this.state.set(active, sub);
     return isDone ? 'done' : 'failed';
   }
@@ -296,7 +308,7 @@ export class RunningService {
     await this.#commands.runWithin(timeoutStopMs, execStop, told, this.#onLate);
   }
 
-  /** SIGKILL to all that is left, at once; it stays down. */
+  /** Sends SIGKILL to all remaining processes immediately. The service is not restarted. */
   async kill(): Promise<void> {
     this.#giveUp();
     this.#commands.end();
@@ -310,7 +322,7 @@ export class RunningService {
     this.state.set('inactive', 'dead', { result: 'success', reason: undefined });
   }
 
-  /** While the node stands still nothing is started again, and nobody has to say that it lives. */
+  /** Restarts and the watchdog are suspended while the node is paused. */
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     this.#processes.signalAll(signal);
     this.#restart?.cancel();
@@ -341,7 +353,10 @@ export class RunningService {
     this.#end(result ?? (clean ? 'success' : resultOf(exit)), how, { hasStarted: true });
   }
 
-  /** After an end that was not asked for: what is left goes, and perhaps it starts again. */
+  /**
+   * Handles an end that was not requested. Terminates the remaining processes, and schedules a
+   * restart if the policy calls for one.
+   */
   #end(
     result: Result,
     how: string | undefined,
@@ -351,7 +366,7 @@ export class RunningService {
     const again = !isHopeless && mayRestart(service, result, this.#processes.mainExit);
     this.#lastEnd = how;
     this.#lifetime?.cancel();
-    // A service that was up and ends well is stopped like any other.
+    // A service that had started and exited cleanly runs its stop commands too.
     const stopped = hasStarted && result === 'success' ? this.#runStop(result) : Promise.resolve();
     this.#cleanup = stopped
       .then(() => this.#endProcesses())
@@ -380,7 +395,7 @@ export class RunningService {
     await this.#endProcesses();
   }
 
-  /** With the sub-states of a stop where one was asked for. */
+  /** With `isStop`, also goes through the sub-states of a requested stop. */
   async #endProcesses(isStop = false): Promise<void> {
     if (isStop && this.state.active !== 'inactive' && this.state.active !== 'failed') {
       this.state.set('deactivating', 'stop-sigterm');
@@ -393,7 +408,7 @@ export class RunningService {
       this.#options.logger.warn('some processes are still running', { unit: this.#options.name });
   }
 
-  /** A call, since a stop may come while a start waits. */
+  /** A method prevents TypeScript from narrowing the field, which a stop can change while a start is waiting. */
   #isWanted(): boolean {
     return this.#wanted;
   }

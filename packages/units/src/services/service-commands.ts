@@ -1,5 +1,5 @@
-// The commands of one service: each is built, started and awaited, and the log of the unit tells how it
-// ended. (systemd.service(5), COMMAND LINES)
+// Runs the commands of one service, and records in the unit's log how they ended.
+// (systemd.service(5), COMMAND LINES)
 import { randomUUID } from 'node:crypto';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
@@ -23,7 +23,7 @@ type ServiceCommandsOptions = {
   readonly processes: ServiceProcesses;
   readonly clock: Clock;
   readonly journal: Logger;
-  /** False while a stop goes on: the end of the main process is no news then. */
+  /** False during a stop, when the exit of the main process is expected and not logged. */
   readonly isWanted: () => boolean;
 };
 
@@ -37,7 +37,7 @@ export class ServiceCommands {
     this.#options = options;
   }
 
-  /** A start begins, which `signal` ends; gives its number. */
+  /** Begins a new start, which `signal` can abort. Returns its invocation ID. */
   begin(signal: AbortSignal): string {
     this.#starting = signal;
     const invocation = randomUUID().replaceAll('-', '');
@@ -46,17 +46,17 @@ export class ServiceCommands {
     return invocation;
   }
 
-  /** No command begins until the next start, whoever still waits to run one. */
+  /** Prevents any command from starting until the next invocation, including commands that are already waiting. */
   end(): void {
     this.#isOver = true;
   }
 
-  /** To the environment of all commands until the next start. */
+  /** Adds variables to the environment of all commands until the next invocation. */
   add(common: Environment): void {
     this.#common = { ...this.#common, ...common };
   }
 
-  /** Those of a start, one after another. Rejects when the start has ended meanwhile. */
+  /** Runs start commands in sequence. Rejects if the start is aborted in the meantime. */
   async runAll(lines: readonly ExecLine[], isMain = false): Promise<void> {
     this.#starting.throwIfAborted();
     for (const line of lines) {
@@ -66,8 +66,9 @@ export class ServiceCommands {
   }
 
   /**
-   * Commands beside the main process, one after another, until one fails. The one that is late is killed.
-   * False unless all of them did their work; the log tells why.
+   * Runs control commands in sequence until one fails. The command that is running when `limitMs`
+   * expires is killed. Returns true only if all succeed. The unit's log has the reason for a
+   * failure.
    */
   async runWithin(
     limitMs: number,
@@ -97,7 +98,10 @@ export class ServiceCommands {
     }
   }
 
-  /** One command to its end, which `signal` brings. Rejects with CommandFailed unless it may fail. */
+  /**
+   * Runs one command to completion, or kills it when `signal` aborts. Rejects with CommandFailed
+   * unless the command is allowed to fail.
+   */
   async run(
     line: ExecLine,
     isMain = false,
@@ -115,7 +119,7 @@ export class ServiceCommands {
     throw new CommandFailed(line.path, exit);
   }
 
-  /** But for a main process that was asked to end. */
+  /** Logs an exit, unless it is that of a main process that was asked to stop. */
   tellExit(exit: ProcessExit, kind = 'Main'): void {
     const { name, journal, isWanted } = this.#options;
     const fields = exit.problem === undefined ? {} : { reason: exit.problem };
@@ -142,7 +146,10 @@ export class ServiceCommands {
   }
 }
 
-/** What the commands of a stop are told of the end, as far as it is known. (systemd.exec(5), $EXIT_CODE) */
+/**
+ * The variables that tell stop commands how the service ended, as far as that is known.
+ * (systemd.exec(5), $EXIT_CODE)
+ */
 export function endVariables(result: Result, exit: ProcessExit | undefined): Environment {
   const { code = null, signal = null } = exit ?? {};
   if (exit === undefined || (code === null && signal === null)) return { SERVICE_RESULT: result };

@@ -1,5 +1,5 @@
-// The processes of one service: its groups, what left them, the main one; signals to them, and their end.
-// (systemd.kill(5))
+// Tracks, signals and terminates the processes of one service. These are its main process, its
+// process groups, and the processes that left those groups. (systemd.kill(5))
 import type { Clock } from '@corral/kit';
 import type { Service } from '../options/service.js';
 import type { ListedProcess, ProgramIds } from '../processes/process-table.js';
@@ -10,18 +10,21 @@ import type {
   StartedProcess,
 } from '../processes/processes.js';
 
-/** After SIGKILL a group is gone at once; what is left then cannot be ended. */
+/** A group should be gone right after SIGKILL. Anything that remains after this long cannot be killed. */
 const killedMsMax = 2_000;
 const pollMs = 20;
-/** How often it is asked whether a process still runs that is nobody's child here, or any of several. */
+/**
+ * Poll intervals for processes that are not our children: an adopted main process, and all
+ * processes of a service without one.
+ */
 const adoptedPollMs = 200;
 const othersPollMs = 1_000;
 
 type Main = {
-  /** Undefined for one that could not be started. */
+  /** Undefined if the process could not be started. */
   readonly pid: number | undefined;
   readonly exited: Promise<ProcessExit>;
-  /** Of one that was not started here. */
+  /** Set only for an adopted process. */
   readonly ids?: ProgramIds;
 };
 
@@ -29,9 +32,9 @@ export class ServiceProcesses {
   readonly #processes: Processes;
   readonly #service: Service;
   readonly #clock: Clock;
-  /** Groups that may have members, each with the end of the process that began it. */
+  /** The groups that may still have members, each with a promise for the exit of its leader. */
   readonly #groups = new Map<number, Promise<unknown>>();
-  /** Marks what the last start has started, where that can be seen. */
+  /** The INVOCATION_ID of the last start, which identifies its processes on platforms that can list them. */
   #invocation = '';
   #main: Main | undefined;
   #mainExit: ProcessExit | undefined;
@@ -42,17 +45,17 @@ export class ServiceProcesses {
     this.#clock = clock;
   }
 
-  /** The main process, while it runs. */
+  /** The PID of the main process, while it is running. */
   get main(): number | undefined {
     return this.#main?.pid;
   }
 
-  /** How the main process ended, once it has. */
+  /** The exit status of the main process, once it has exited. */
   get mainExit(): ProcessExit | undefined {
     return this.#mainExit;
   }
 
-  /** What runs for the main process, where it waits for another program. */
+  /** The actual program, if the main process is a wrapper that waits for it. */
   get program(): ProgramIds | undefined {
     const { pid, ids } = this.#main ?? {};
     return ids ?? (pid === undefined ? undefined : this.#processes.programOf?.(pid));
@@ -65,7 +68,7 @@ export class ServiceProcesses {
     return started;
   }
 
-  /** From now on this is the main process; `onExit` is called unless another one is by then. */
+  /** Sets the main process. `onExit` is called when it exits, unless it has been replaced by then. */
   setMain(main: Main | undefined, onExit: (exit: ProcessExit) => void = () => undefined): void {
     this.#main = main;
     this.#mainExit = undefined;
@@ -77,14 +80,14 @@ export class ServiceProcesses {
     });
   }
 
-  /** A process that was not started here, with its end, of which nobody tells how it was. */
+  /** Tracks a process that was not started here. Its exit can be detected, but its status is unknown. */
   adopt(process: ListedProcess): Main {
     this.#groups.set(process.group, Promise.resolve());
     const exited = this.#until(() => !this.#processes.isProcessAlive(process.pid), adoptedPollMs);
     return { pid: process.pid, ids: process, exited };
   }
 
-  /** Resolves when nothing is left of the service. */
+  /** Resolves when all processes of the service have exited. */
   allEnded(): Promise<ProcessExit> {
     const isOver = (): boolean => {
       this.#gather();
@@ -93,29 +96,32 @@ export class ServiceProcesses {
     return this.#until(isOver, othersPollMs);
   }
 
-  /** All that the last start has started and that still runs. */
+  /** Lists the running processes of the last invocation. */
   list(): readonly ListedProcess[] {
     if (this.#invocation === '') return [];
     return this.#processes.processesOf?.(this.#invocation) ?? [];
   }
 
-  /** Nothing runs of what the last start has started. False where that cannot be seen. */
+  /** Whether no process of the last invocation is running. False if processes cannot be listed. */
   get isEmpty(): boolean {
     return this.#processes.processesOf?.(this.#invocation).length === 0;
   }
 
-  /** By its number where the programs of units run; undefined for what is none of the service's. */
+  /**
+   * Finds a process by its ID in the units' PID namespace. Returns undefined if it does not belong
+   * to the service.
+   */
   find(inside: number): ListedProcess | undefined {
     return this.list().find((one) => one.inside === inside) ?? this.#processes.find?.(inside);
   }
 
-  /** Also what has left the groups of the service. */
+  /** Also signals the processes that have left the service's groups. */
   signalAll(signal: NodeJS.Signals): void {
     this.#gather();
     this.#signalGroups(signal);
   }
 
-  /** Ends one command, with what it started in its group. */
+  /** Kills one command, together with the processes that it started in its group. */
   killGroup(group: number): void {
     this.#processes.signalGroup(group, 'SIGKILL');
   }
@@ -124,15 +130,16 @@ export class ServiceProcesses {
     if (this.main !== undefined) this.#processes.signalProcess(this.main, signal);
   }
 
-  /** SIGKILL to all, at once. False where something is left. */
+  /** Sends SIGKILL to all processes immediately. Resolves with false if any survive. */
   kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<boolean> {
     this.signalAll(signal);
     return this.#gone(killedMsMax, signal, true);
   }
 
   /**
-   * Ends the groups as KillMode says, and does not return before they are gone; calls back when it sends
-   * SIGKILL, which is `isTimedOut` when their time is over. False where something is left.
+   * Terminates the groups according to KillMode, and waits until they are gone. Calls `onKill`
+   * before sending SIGKILL, with `isTimedOut` set if the stop timeout expired. Returns false if any
+   * processes survive.
    */
   async end(onKill: (isLate: boolean) => void = () => undefined): Promise<boolean> {
     const { killMode, killSignal, sendSigkill, sendSighup, timeoutStopMs } = this.#service;
@@ -143,7 +150,7 @@ export class ServiceProcesses {
       if (killMode === 'control-group') this.#signalGroups(signal);
       else this.signalMain(signal);
     }
-    // A process that was stopped (SIGSTOP) cannot die of SIGTERM.
+    // A process stopped by SIGSTOP cannot act on SIGTERM until it is continued.
     this.#signalGroups('SIGCONT');
     let isLate = true;
     if (killMode === 'mixed' || killMode === 'process') {
@@ -163,7 +170,7 @@ export class ServiceProcesses {
     return this.kill(this.#service.finalKillSignal);
   }
 
-  /** `signal` goes to what comes from them in the meantime, and again to all where `isRepeated`. */
+  /** Sends `signal` to groups that appear while waiting or, with `isRepeated`, to all groups on every poll. */
   async #gone(limitMs: number, signal: NodeJS.Signals, isRepeated = false): Promise<boolean> {
     const end = this.#clock.now() + limitMs;
     await this.#within(Promise.all(this.#groups.values()), limitMs);
@@ -185,7 +192,7 @@ export class ServiceProcesses {
   }
 
   #living(): readonly number[] {
-    // The end of a child is told; that of another one has to be seen.
+    // A child's exit is reported by an event. Other processes have to be polled.
     const child = this.#main?.ids === undefined ? this.main : undefined;
     for (const group of [...this.#groups.keys()]) {
       if (group !== child && !this.#processes.isGroupAlive(group)) this.#groups.delete(group);
@@ -193,7 +200,7 @@ export class ServiceProcesses {
     return [...this.#groups.keys()];
   }
 
-  /** Finds what has made a group of its own, and gives the groups that are new. */
+  /** Finds processes that have created their own group, and returns the new groups. */
   #gather(): readonly number[] {
     const known = new Set<number | undefined>(
       [...this.#groups.keys()].flatMap((group) => [group, this.#processes.programOf?.(group)?.pid]),
@@ -209,7 +216,7 @@ export class ServiceProcesses {
     return { code: null, signal: null };
   }
 
-  /** False when the time is over before. */
+  /** Returns false if `limitMs` expires first. */
   async #within(what: Promise<unknown>, limitMs: number): Promise<boolean> {
     const enough = new AbortController();
     const late = this.#clock.sleep(limitMs, { signal: enough.signal }).then(

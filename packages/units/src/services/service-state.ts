@@ -1,42 +1,46 @@
-// How one service is, in systemd's words, with the reason in words for people. (systemd.service(5))
+// The state of one service in systemd's terms, with a human-readable reason. (systemd.service(5))
 import type { Clock } from '@corral/kit';
 import type { ActiveState } from '../manager/unit-manager.js';
 import type { Result } from './restart-policy.js';
 
-/** How a unit is, as the supervisor tells it. The words are systemd's, and `skipped` for what it cannot run. */
+/**
+ * A unit's state as the supervisor reports it. The state names are systemd's, plus `skipped` for a
+ * unit that the supervisor cannot run.
+ */
 export type UnitState = {
   readonly name: string;
   readonly state: 'active' | 'inactive' | 'activating' | 'failed' | 'skipped';
   /**
-   * What the state leaves open: an inactive oneshot did its work and was not stopped; an activating
-   * service failed and waits for its next start (systemd's sub-state auto-restart).
+   * Refines `state`. `done` is an inactive oneshot that completed and was not stopped. `restarting`
+   * is an activating service that failed and is waiting for its next start (systemd's sub-state
+   * auto-restart).
    */
   readonly detail?: 'done' | 'restarting' | undefined;
   readonly reason: string | undefined;
   readonly pid: number | undefined;
-  /** What its files say and what does not count, each with its place; absent where all counts. */
+  /** The ignored settings in the unit's files, each with its location. Absent if there are none. */
   readonly warnings?: readonly string[];
 };
 
 type Change = {
   readonly result?: Result;
   readonly reason?: string | undefined;
-  /** It did its work and was not stopped, which systemd does not tell from a stop. */
+  /** The service completed, as opposed to being stopped. systemd does not distinguish the two. */
   readonly isDone?: boolean;
 };
 
-/** `isSummaryChanged`: the word that `corral status` has for it is another one, too. */
+/** `isSummaryChanged` is true if the state that `corral status` shows has changed too. */
 export type OnServiceChange = (isNews: boolean) => void;
 
 export class ServiceState {
   active: ActiveState = 'inactive';
   sub = 'dead';
-  /** How it ended the last time. */
+  /** The result of the last run. */
   result: Result = 'success';
   reason: string | undefined;
-  /** When the active state began, in milliseconds since the Unix epoch. */
+  /** When the unit entered its active state, in milliseconds since the Unix epoch. */
   since: number | undefined;
-  /** A stop that goes on has no word of its own. */
+  /** The simplified state that `corral status` shows. It has no value for a stop in progress. */
   word: Exclude<UnitState['state'], 'skipped'> = 'inactive';
   #isDone = false;
   readonly #clock: Clock;
@@ -53,7 +57,7 @@ export class ServiceState {
     return this.#isDone ? 'done' : undefined;
   }
 
-  /** What `change` leaves out stays as it is, but for `isDone`. */
+  /** Fields omitted from `change` keep their values, except `isDone`. */
   set(active: ActiveState, sub: string, change: Change = {}): void {
     const isSame = active === this.active && sub === this.sub;
     if (active !== this.active) this.since = this.#clock.wallTime();
@@ -68,7 +72,7 @@ export class ServiceState {
   }
 }
 
-/** By active state; a unit that stops keeps the word that it had. */
+/** Undefined means that the unit keeps its previous summary, as it does while stopping. */
 const words: Readonly<Record<ActiveState, ServiceState['word'] | undefined>> = {
   active: 'active',
   inactive: 'inactive',

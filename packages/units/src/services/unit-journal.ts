@@ -1,5 +1,6 @@
-// What the supervisor itself says in the log of a unit: that it started, and how it ended, in systemd's
-// words. Its lines have the form of our own programs' lines; those of the unit's programs stay as they are.
+// Writes the supervisor's own messages, such as starts and exits, to a unit's log in systemd's
+// wording. They are JSON lines like those of Corral's programs. The output of the unit's programs
+// is left unchanged.
 import { closeSync, fstatSync, openSync, readSync, writeSync } from 'node:fs';
 import { constants } from 'node:os';
 import { jsonLogger } from '@corral/kit';
@@ -13,12 +14,12 @@ export function unitJournal(logFile: string, clock: Clock): Logger {
   return jsonLogger({ clock, write, fields: { pkg: 'units' } });
 }
 
-/** True for such a line, in a log where programs write theirs. */
+/** Whether a line of a unit's log was written by the supervisor, as opposed to one of the unit's programs. */
 export function isOfSupervisor(line: string): boolean {
   return /^\{"time":"[^"]+","level":.*,"pkg":"units"[,}]/.test(line);
 }
 
-/** "code=exited, status=1/FAILURE", "code=killed, status=9/KILL" */
+/** Formats an exit like "code=exited, status=1/FAILURE" or "code=killed, status=9/KILL". */
 export function exitWords(exit: ProcessExit): string {
   const { code, signal } = exit;
   if (signal === null) {
@@ -30,7 +31,7 @@ export function exitWords(exit: ProcessExit): string {
   return `code=${how}, status=${constants.signals[signal]}/${signal.replace('SIG', '')}`;
 }
 
-/** Behind a program that ended in the middle of a line a new one begins. */
+/** Starts a new line first if a program left the last one unterminated. */
 function appendLine(path: string, line: string): void {
   try {
     const file = openSync(path, 'a+', 0o644);
@@ -43,6 +44,6 @@ function appendLine(path: string, line: string): void {
       closeSync(file);
     }
   } catch {
-    // A unit runs, whether this can be written or not.
+    // A failure to write the log must not affect the unit.
   }
 }

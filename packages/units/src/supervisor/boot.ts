@@ -1,20 +1,23 @@
-// What starts when a node boots: what its targets want, and what a cloud-config's commands ask for.
+// Plans which units start when a node boots, from its targets and the commands in its cloud-config.
 import { noteBoot } from '../conditions/first-boot.js';
 import { hasDropIn, linkedUnits } from '../files/load.js';
 
-/** A command of systemctl(1) on a unit. */
+/** A systemctl(1) command for a unit. */
 export type UnitCommand = { readonly command: string; readonly unit: string };
 
 export type BootOptions = {
-  /** They start also where no target wants them; default: those of the stack that a cloud-config configures. */
+  /**
+   * Units to start even if no target wants them. Defaults to the stack's units that the
+   * cloud-config configures.
+   */
   readonly wanted?: readonly string[];
-  /** It waits for jobs that take long only where After= or Before= say so. */
+  /** A unit that waits for slow jobs only if After= or Before= requires it. */
   readonly urgent?: string;
 };
 
 type BootPlan = {
   readonly wanted: readonly string[];
-  /** These start one after another. */
+  /** The units named by commands, which start one after another. */
   readonly listed: readonly string[];
 };
 
@@ -22,7 +25,7 @@ const bootTargets = ['sockets', 'timers', 'paths', 'multi-user', 'default'].map(
   (name) => `${name}.target`,
 );
 
-/** A unit of the commands waits for its turn, also when a target wants it. */
+/** A unit named by a command starts in command order, even if a target also wants it. */
 export function planBoot(
   root: string,
   commands: readonly UnitCommand[],
@@ -41,15 +44,18 @@ export function planBoot(
   };
 }
 
-/** As corral-node.service does in a container: a cloud-config that configures them need not start them. */
+/**
+ * Starts the stack's units that a cloud-config configures without an explicit command, as
+ * corral-node.service does in a container.
+ */
 function configuredUnits(root: string): readonly string[] {
   const stack = ['etcd2.service', 'locksmithd.service'];
   return stack.filter((name) => hasDropIn(root, name, '20-cloudinit.conf'));
 }
 
 /**
- * Which units are up when the commands have been carried out on a machine that has just booted. Nothing is
- * up before: a restart is a start, and there is nothing to reload.
+ * Returns which units are up after running `commands` on a freshly booted machine. Nothing is
+ * running yet, so a restart is a start, and a reload does nothing.
  */
 function afterwards(commands: readonly UnitCommand[]): ReadonlyMap<string, boolean> {
   const units = new Map<string, boolean>();

@@ -1,5 +1,5 @@
-// What the supervisor makes of a unit's name: a unit to start, a stand-in that is always there,
-// one that is skipped with its reason, one that is broken.
+// Classifies a unit name for the supervisor as a startable unit, a placeholder target that is
+// always active, a unit to skip with a reason, or a broken unit.
 import { isShipped, unmetCheck } from '../conditions/conditions.js';
 import type { CheckContext } from '../conditions/conditions.js';
 import { loadUnit, realName } from '../files/load.js';
@@ -23,20 +23,20 @@ export type Startable = Definition & { readonly unit: Unit };
 
 export type Inspected = (
   | Startable
-  /** A target without a file: nothing to run, and nothing to wait for. */
+  /** A target without a file, which has nothing to run or wait for. */
   | { readonly kind: 'stand-in' }
   | { readonly kind: 'not-found'; readonly reason: string }
-  /** `isUnmet`: by a condition that the user wrote. */
+  /** `isUnmet` means that the cause is an unmet condition in a user's unit. */
   | { readonly kind: 'skipped'; readonly reason: string; readonly isUnmet?: boolean }
   | { readonly kind: 'failed'; readonly reason: string }
 ) & {
-  /** What its files say and what is ignored; absent where they were not read. */
+  /** Warnings about ignored settings. Absent if the unit's files were not read. */
   readonly warnings?: readonly string[];
 };
 
 export type FoundUnit = {
   readonly loadState: LoadState;
-  /** Why it cannot be run as it is written. */
+  /** The reason why the unit cannot run as written. */
   readonly reason?: string | undefined;
   readonly unit?: Unit;
   readonly path?: string;
@@ -44,7 +44,7 @@ export type FoundUnit = {
 
 export type InspectContext = CheckContext & { isOwnServer(path: string): boolean };
 
-/** The types of units that plain processes cannot have, with the reason. */
+/** The unit types that process nodes do not support, with the reason. */
 const foreignKinds: ReadonlyMap<string, string> = new Map([
   ['mount', 'process nodes cannot mount file systems; use --runtime docker'],
   ['automount', 'process nodes cannot mount file systems; use --runtime docker'],
@@ -54,7 +54,7 @@ const foreignKinds: ReadonlyMap<string, string> = new Map([
   ['device', 'process nodes have no devices'],
 ]);
 
-/** Never throws for what a unit file says. */
+/** Never throws because of a unit file's contents. */
 export function inspectUnit(name: string, context: InspectContext): Inspected {
   const foreign = foreignName(name);
   if (foreign !== undefined) return { kind: 'skipped', reason: foreign };
@@ -72,7 +72,7 @@ export function inspectUnit(name: string, context: InspectContext): Inspected {
   }
 }
 
-/** Why no unit of this name can run here, whatever its file says. */
+/** Returns the reason why a unit of this name cannot run here, regardless of its file. */
 function foreignName(name: string): string | undefined {
   if (/^docker(-[a-z]+)?\.(service|socket)$/.test(name)) {
     return 'process nodes have no Docker daemon; use --runtime docker';
@@ -82,11 +82,11 @@ function foreignName(name: string): string | undefined {
   return foreignKinds.get(type) ?? `the embedded supervisor does not run ${type} units`;
 }
 
-/** How a unit is loaded, whatever its conditions say. Never throws for what a unit file says. */
+/** Determines a unit's load state, ignoring its conditions. Never throws because of a unit file's contents. */
 export function findUnit(name: string, context: InspectContext): FoundUnit {
   const loaded = attempt(() => loadUnit(context.root, name));
   if (loaded instanceof UnitError) return { loadState: 'bad-setting', reason: loaded.message };
-  // The supervisor reaches every target, be there a file or not.
+  // The supervisor treats every target as loaded, even without a file.
   if (name.endsWith('.target') && loaded.kind === 'not-found') return { loadState: 'loaded' };
   if (loaded.kind !== 'loaded') return { loadState: loaded.kind };
   const { unit, path } = loaded;
@@ -117,7 +117,7 @@ function readDefinition(
   return { kind: 'passive', file: triggers === undefined ? file : { ...file, triggers } };
 }
 
-/** A condition that does not hold comes before a flaw of the unit. */
+/** An unmet condition takes precedence over an error in the unit. */
 function judge(unit: Unit, read: Definition | UnitError, context: InspectContext): Inspected {
   const unmet = unmetCheck(unit, 'Condition', context);
   if (unmet !== undefined) return { kind: 'skipped', reason: unmet, isUnmet: !isShipped(unit) };
@@ -128,11 +128,11 @@ function judge(unit: Unit, read: Definition | UnitError, context: InspectContext
   return reason === undefined ? { ...read, unit } : { kind: 'skipped', reason };
 }
 
-/** What plain processes do not have and the service needs. */
+/** Describes a feature that the service needs and process nodes lack, if there is one. */
 function unfit(unit: Unit, read: Definition, context: InspectContext): string | undefined {
   if (read.kind !== 'service') return undefined;
   const { service } = read;
-  // A command that may fail does, and says why.
+  // A command that is allowed to fail is run anyway, and reports its own error.
   const container = allLines(service).find(
     ({ path, ignoreFailure }) => /\/(docker|rkt)$/.test(path) && !ignoreFailure,
   );
@@ -146,7 +146,7 @@ function unfit(unit: Unit, read: Definition, context: InspectContext): string | 
   return notifyProblem === undefined ? undefined : `Type=notify cannot work: ${notifyProblem}`;
 }
 
-/** Where the unit names a program. */
+/** Returns the file and line at which the unit names the program. */
 function placeOf({ assignments }: Unit, path: string): string {
   const found = assignments.find(
     ({ key, value }) => key.startsWith('Exec') && /^[@:+!]*(\S+)/.exec(value)?.[1] === path,

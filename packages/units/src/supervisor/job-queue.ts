@@ -1,5 +1,5 @@
-// The starts that go on, whoever asked for them: a job begins when none is left that comes before it.
-// (systemd.unit(5), Before= and After=; systemctl(1), list-jobs)
+// The queue of start jobs from all requesters. A job starts once no job that is ordered before it
+// remains. (systemd.unit(5), Before= and After=; systemctl(1), list-jobs)
 import type { JobResult } from '../manager/unit-manager.js';
 import { orderUnits } from './ordering.js';
 import type { Order } from './ordering.js';
@@ -12,11 +12,11 @@ export type JobRequest = {
 
 export class Job {
   readonly name: string;
-  /** Resolves when it has ended; never rejects unless `run` does. */
+  /** Resolves when the job has finished. Rejects only if `run` does. */
   readonly ended: Promise<JobResult>;
   order: Order;
   hasBegun = false;
-  /** Undefined until it has ended. */
+  /** Undefined until the job has finished. */
   result: JobResult | undefined;
   readonly #run: JobRequest['run'];
   #isCanceled = false;
@@ -43,7 +43,7 @@ export class Job {
     );
   }
 
-  /** What has begun ends as it can. */
+  /** A job that has already started is only flagged, and decides itself how to finish. */
   cancel(): void {
     this.#isCanceled = true;
     if (this.hasBegun) return;
@@ -56,14 +56,14 @@ export class JobQueue {
   readonly #jobs = new Map<string, Job>();
   readonly #onCycle: (dropped: string) => void;
 
-  /** Told of each "a after b" that is left out because it closes a cycle. */
+  /** `onCycle` receives each "a after b" edge that is dropped because it would close a cycle. */
   constructor(onCycle: (dropped: string) => void) {
     this.#onCycle = onCycle;
   }
 
   /**
-   * Queues all before any of them begins. Of two jobs for one unit the first is done, in the order that
-   * was asked for last.
+   * Queues all requests before starting any. If a unit already has a job, that job is kept and
+   * takes the ordering of the newer request.
    */
   add(requests: readonly JobRequest[]): ReadonlyMap<string, Job> {
     const jobs = new Map<string, Job>();
@@ -82,14 +82,14 @@ export class JobQueue {
     return this.#jobs.has(name);
   }
 
-  /** The jobs that have not begun, each with those that it waits for. */
+  /** Maps each job that has not started to the jobs that it waits for. */
   waiting(): ReadonlyMap<string, readonly string[]> {
     const { predecessors } = this.#ordering();
     const waiting = [...this.#jobs.values()].filter((job) => !job.hasBegun);
     return new Map(waiting.map(({ name }) => [name, [...(predecessors.get(name) ?? [])]]));
   }
 
-  /** The unit shall not start: nothing waits for it any more. */
+  /** Cancels the unit's job, and unblocks the jobs that wait for it. */
   cancel(name: string): void {
     const job = this.#jobs.get(name);
     if (job === undefined) return;
@@ -118,7 +118,7 @@ export class JobQueue {
     }
   }
 
-  /** What runs waits for nothing. */
+  /** A job that has already started has no predecessors. */
   #ordering(): ReturnType<typeof orderUnits> {
     const hasBegun = (name: string): boolean => this.#jobs.get(name)?.hasBegun === true;
     const orders = [...this.#jobs.values()].map(({ name, order }): [string, Order] => [

@@ -1,18 +1,18 @@
-// The order of a set of units: After= and Before=, without the edges that would close a cycle.
-// Pure. (systemd.unit(5))
+// Orders a set of units by After= and Before=, dropping the edges that would close a cycle. Pure.
+// (systemd.unit(5))
 import type { Relations } from '../options/relations.js';
 
-/** What one unit says about order, by name. */
+/** The ordering options of one unit. */
 export type Order = Pick<Relations, 'After' | 'Before'>;
 
 type Ordering = {
-  /** For each unit the ones that come before it. */
+  /** For each unit, the units that come before it. */
   readonly predecessors: ReadonlyMap<string, ReadonlySet<string>>;
-  /** Edges that were left out because they close a cycle, as "a after b". */
+  /** The edges that were dropped because they close a cycle, as "a after b". */
   readonly dropped: readonly string[];
 };
 
-/** Names outside of the set are ignored. The result does not depend on the order of the map. */
+/** Ignores names outside the set. The result does not depend on the map's iteration order. */
 export function orderUnits(units: ReadonlyMap<string, Order>): Ordering {
   const names = [...units.keys()].sort();
   const wanted = new Map(names.map((name) => [name, new Set<string>()]));
@@ -44,8 +44,8 @@ export function orderUnits(units: ReadonlyMap<string, Order>): Ordering {
 }
 
 /**
- * A list's order as one more After=: for each of its units the one before it. Where Before= and After=
- * say otherwise, a unit comes earlier or later than the list has it.
+ * Expresses the order of `list` as an extra After=, which maps each unit to the one before it.
+ * Explicit Before= and After= options take precedence, and move a unit earlier or later.
  */
 export function turnsOf(
   list: readonly string[],

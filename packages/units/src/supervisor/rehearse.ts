@@ -1,5 +1,5 @@
-// Tells how a boot would treat the units below a root, as far as their files say: nothing is started. The
-// rules are those of the supervisor.
+// A dry run of a boot. Predicts from the unit files under a root how the supervisor would treat
+// each unit, using its rules but starting nothing.
 import { realName } from '../files/load.js';
 import type { JobResult } from '../manager/unit-manager.js';
 import { planBoot } from './boot.js';
@@ -13,11 +13,11 @@ export type RehearsedUnit = {
   readonly name: string;
   readonly state: 'starts' | 'skipped' | 'failed';
   readonly reason?: string;
-  /** Settings of its files that do not count, each with its place. */
+  /** The ignored settings in the unit's files, each with its location. */
   readonly warnings: readonly string[];
 };
 
-/** The units that a boot starts, with those that they pull in. */
+/** Returns the units that a boot would start, including those that they pull in. */
 export function rehearseBoot(
   node: NodeUnits,
   commands: readonly UnitCommand[],
@@ -29,7 +29,7 @@ export function rehearseBoot(
   const verdicts = new Map<string, Verdict | undefined>();
   const judge = (name: string): Verdict | undefined => {
     if (verdicts.has(name)) return verdicts.get(name);
-    // Units that wait for each other tell nothing of each other.
+    // Break cycles. Units that wait for each other do not affect each other's verdict.
     verdicts.set(name, undefined);
     const after = plan.get(name)?.After ?? [];
     const verdict = judgeStart(node, name, inspectOn(node, name), {

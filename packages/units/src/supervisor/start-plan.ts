@@ -1,5 +1,5 @@
-// What a start pulls in: the units that are asked for, and all that Requires=, BindsTo= and Wants=
-// name. (systemd.unit(5))
+// Computes the units that a start pulls in, which are the requested ones and everything named by
+// Requires=, BindsTo= and Wants=. (systemd.unit(5))
 import { linkedUnits, loadUnit, realName } from '../files/load.js';
 import type { Unit } from '../files/unit-file.js';
 import type { JobResult } from '../manager/unit-manager.js';
@@ -14,14 +14,14 @@ export type NodeUnits = {
   readonly mapping: Pick<ProcessMapping, 'specifiers' | 'isOwnServer'>;
 };
 
-/** The units that start together, and what each says of others. */
+/** The units that start together, each with its relations. */
 type Plan = ReadonlyMap<string, Relations>;
 
-/** Each is looked at once, and again when its turn has come: files and conditions may change. */
+/** Each unit is inspected here and again when its job runs, because files and conditions may change in between. */
 export function planStart(names: readonly string[], node: NodeUnits): Plan {
   const plan = new Map<string, Relations>();
   const missing = new Set<string>();
-  /** What each target pulls in. */
+  /** The units that each target pulls in. */
   const members = new Map<string, readonly string[]>();
   const pending = [...names];
   for (let name = pending.shift(); name !== undefined; name = pending.shift()) {
@@ -30,7 +30,7 @@ export function planStart(names: readonly string[], node: NodeUnits): Plan {
     const relations = relationsOn(node, name, found);
     plan.set(name, relations);
     if (found.kind === 'not-found') missing.add(name);
-    // A condition is checked when the unit starts, and what it needs starts before it.
+    // Conditions are checked only when the unit starts, which is after its dependencies have started.
     if (!isStartable(found) && found.kind !== 'stand-in' && !isUnmet(found)) continue;
     const linked = (['wants', 'requires'] as const).flatMap((kind) =>
       linkedUnits(node.root, name, kind),
@@ -40,13 +40,13 @@ export function planStart(names: readonly string[], node: NodeUnits): Plan {
     pending.push(...pulledIn);
   }
   for (const [target, names] of members) plan.set(target, reachedAfter(plan, target, names));
-  // What is only wanted and not there is nobody's loss.
+  // Drop missing units that are only wanted, because their absence is not an error.
   const needed = new Set([...names, ...[...plan.values()].flatMap(needs)]);
   for (const name of missing) if (!needed.has(name)) plan.delete(name);
   return plan;
 }
 
-/** A target is reached when its units are up, but for those that come after it. (systemd.target(5)) */
+/** A target is reached when its units are up, except those ordered after it. (systemd.target(5)) */
 function reachedAfter(plan: Plan, target: string, members: readonly string[]): Relations {
   const relations = plan.get(target) ?? noRelations;
   const earlier = members.filter((name) => plan.get(name)?.After.includes(target) !== true);
@@ -75,8 +75,9 @@ export function needs({ Requires, BindsTo }: Relations): readonly string[] {
 }
 
 /**
- * Why a unit that needs `dependency` cannot start; `result` is that of the other's job, as far as it has ended.
- * Without an order between the two only what can be told at once counts.
+ * Returns why a unit that requires `dependency` cannot start, or undefined if it can. `result` is
+ * the result of the dependency's job, if that has finished. Without an ordering between the two,
+ * only what is known immediately counts.
  */
 export function unmetNeed(
   node: NodeUnits,
@@ -99,12 +100,12 @@ export function unmetNeed(
   return { kind: 'failed', reason: `it needs ${other}, which did not start (${result})` };
 }
 
-/** A condition of the user's own does not hold: that is no failure for those who need the unit. */
+/** Whether a condition in a user's unit is unmet. This does not fail the units that require it. */
 function isUnmet(found: Inspected): boolean {
   return found.kind === 'skipped' && found.isUnmet === true;
 }
 
-/** What a unit says of others, by their own names where it uses an alias. */
+/** Returns a unit's relations, with aliases resolved to the units' real names. */
 export function relationsIn({ root, mapping }: NodeUnits, unit: Unit): Relations {
   const relations = relationsOf(unit, mapping.specifiers);
   const named = Object.entries(relations).map(([relation, names]) => [
@@ -125,7 +126,7 @@ function relationsOn(node: NodeUnits, name: string, found: Inspected): Relations
     const loaded = loadUnit(node.root, name);
     return loaded.kind === 'loaded' ? relationsIn(node, loaded.unit) : noRelations;
   } catch {
-    // The reason is told when the unit starts.
+    // The error is reported when the unit starts.
     return noRelations;
   }
 }

@@ -1,5 +1,5 @@
-// Starts of units, with all that they pull in: each waits for its turn, is looked at again then, and is
-// refused or runs. (systemd.unit(5))
+// Starts units together with everything that they pull in. Each job waits for its predecessors,
+// inspects its unit again, and then either rejects or runs it. (systemd.unit(5))
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
@@ -41,7 +41,7 @@ type Parts = {
   readonly queue: JobQueue;
   readonly start: (name: string) => Promise<JobResult>;
   readonly stop: (name: string) => Promise<void>;
-  /** The word for the state of a service is another one. */
+  /** Called when a unit's summary state changes. */
   readonly onState: (name: string, state: UnitState['state'], relations: Relations) => void;
 };
 
@@ -54,8 +54,8 @@ export class StartTransaction {
   }
 
   /**
-   * Queues the units with what they pull in; those in `sequential` one after another. Gives the jobs: none for
-   * what is up.
+   * Queues the units and everything that they pull in. Those in `sequential` start one after
+   * another. Returns the jobs, of which units that are already up have none.
    */
   queue(names: readonly string[], listed: readonly string[] = []): Jobs {
     const { node, queue, units } = this.#parts;
@@ -100,7 +100,7 @@ export class StartTransaction {
       node.logger.info('stopped unit', { unit: other, conflictsWith: name });
       await stop(other);
     }
-    // A stop of the service as it was may still go on.
+    // A stop of the previous instance may still be in progress.
     await units.started.get(name)?.running.stop();
     if (isCanceled()) return 'canceled';
     const { inside } = node.mapping;

@@ -1,4 +1,5 @@
-// Whether a unit whose turn has come can start, by its files and by what became of those that it needs.
+// Decides whether a unit whose job is due can start, based on its files and the outcome of its
+// dependencies.
 import { typeOf } from '../files/unit-name.js';
 import type { JobResult } from '../manager/unit-manager.js';
 import type { Relations } from '../options/relations.js';
@@ -7,7 +8,7 @@ import { isStartable, needs, relationsIn, unmetNeed } from './start-plan.js';
 import type { NodeUnits } from './start-plan.js';
 
 export type Verdict =
-  /** A target without a file: there is nothing to start. */
+  /** A target without a file, so there is nothing to start. */
   | { readonly kind: 'there' }
   | { readonly kind: 'skipped'; readonly reason: string }
   | {
@@ -18,12 +19,12 @@ export type Verdict =
   | { readonly kind: 'start'; readonly found: Startable; readonly relations: Relations };
 
 export type Others = {
-  /** The result of another unit's start; undefined while it goes on, and where there is none. */
+  /** The result of another unit's start job. Undefined if it is still running or there is none. */
   readonly resultOf: (name: string) => JobResult | undefined;
   readonly isThere: (name: string) => boolean;
 };
 
-/** `found` is what `inspectNodeUnit` gives for the unit. */
+/** `inspection` is the result of `inspectNodeUnit` for the unit. */
 export function judgeStart(
   node: NodeUnits,
   name: string,
@@ -46,7 +47,7 @@ export function judgeStart(
   const triggers = found.kind === 'passive' ? found.file.triggers : undefined;
   const unmet = triggers === undefined ? undefined : unmetNeed(node, triggers, undefined);
   if (unmet === undefined) return { kind: 'start', found, relations };
-  // CoreOS has services that no process node has, such as sshd@.service.
+  // Skip the socket, because CoreOS has services that process nodes lack, such as sshd@.service.
   if (typeOf(name) === 'socket') return { kind: 'skipped', reason: unmet.reason };
   return refused(unmet, 'failed');
 }

@@ -1,4 +1,5 @@
-// The supervisor as a manager of units: the same words for names, files and states as systemd's.
+// Adapts the supervisor to the `UnitManager` interface, with the same names, files and states as
+// systemd.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { errorMessage } from '@corral/kit';
@@ -15,7 +16,7 @@ import { findOn } from './start-plan.js';
 import type { NodeOptions } from './start-transaction.js';
 import type { UnitTable } from './unit-table.js';
 
-/** What the supervisor does itself; its start and stop are waited for. */
+/** The operations that are delegated to the supervisor. Its `start` and `stop` wait for completion. */
 type Supervised = Pick<UnitSetup, 'command'> & {
   start(name: string): Promise<unknown>;
   stop(name: string): Promise<void>;
@@ -32,7 +33,7 @@ export class SupervisedUnits implements UnitManager {
     this.#units = units;
   }
 
-  /** Unit files are read at each start; what is known of them may be another. */
+  /** Unit files are read at every start, so this only notifies listeners that load states may have changed. */
   daemonReload(): Promise<void> {
     for (const name of this.#units.names()) this.#units.tell(name);
     return Promise.resolve();
@@ -100,7 +101,7 @@ export class SupervisedUnits implements UnitManager {
   states(units?: readonly string[]): Promise<readonly UnitStatus[]> {
     return attempt(() => {
       units?.forEach(checkUnitName);
-      // Cloud-configs and links can have asked for a name that is none: it is told like the others.
+      // Cloud-configs and links may have requested an invalid name. It is listed like any other.
       return (units ?? this.#units.names()).map((unit) =>
         this.#statusOf(realName(this.#node.root, unit)),
       );
@@ -127,7 +128,7 @@ export class SupervisedUnits implements UnitManager {
     };
   }
 
-  /** Some units start or stop for others only. */
+  /** Throws if the unit may be started or stopped only as a dependency. */
   #mayAsk(option: 'RefuseManualStart' | 'RefuseManualStop', name: string): void {
     const { unit } = findOn(this.#node, name);
     if (parseBoolean(unit?.get('Unit', option)) !== true) return;
@@ -172,7 +173,7 @@ export class SupervisedUnits implements UnitManager {
     return resolveBelow(this.#node.root, `/run/fleet/units/${unit}`, { followLast: false });
   }
 
-  /** Nobody waits for it. */
+  /** Nothing awaits the job, so its failure is only logged. */
   #goOn(unit: string, job: Promise<unknown>): void {
     job.catch((error: unknown) => {
       this.#node.logger.error('job failed', { unit, reason: errorMessage(error) });
@@ -180,14 +181,14 @@ export class SupervisedUnits implements UnitManager {
   }
 }
 
-/** As systemctl says it. */
+/** Uses systemctl's wording. */
 function refusal(unit: string, { loadState, reason }: FoundUnit): string {
   if (loadState === 'not-found') return `Unit ${unit} not found.`;
   if (loadState === 'masked') return `Unit ${unit} is masked.`;
   return `Unit ${unit} has a bad unit file setting: ${reason ?? loadState}`;
 }
 
-/** What throws rejects. */
+/** Turns a synchronous exception into a rejection. */
 function attempt<T>(carryOut: () => T | Promise<T>): Promise<T> {
   return new Promise((resolve) => {
     resolve(carryOut());

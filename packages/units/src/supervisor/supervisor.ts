@@ -1,6 +1,6 @@
-// The embedded supervisor: starts, watches, restarts and ends the services of one node, in the
-// order and with the dependencies that they name. Units that a plain process cannot imitate (mounts,
-// slices, Docker's units) is skipped with the reason and never fails the boot.
+// The embedded supervisor starts, monitors, restarts and stops the services of one node, following
+// their ordering and dependencies. Units that a plain process cannot emulate (mounts, slices,
+// Docker's units) are skipped with a reason, and never fail the boot.
 import { mkdirSync } from 'node:fs';
 import { errorMessage } from '@corral/kit';
 import type { Timer } from '@corral/kit';
@@ -21,20 +21,20 @@ import { SupervisedUnits } from './supervised-units.js';
 import { UnitTable } from './unit-table.js';
 
 export type SupervisorOptions = NodeOptions & {
-  /** A unit's process came up (ready) or ended. */
+  /** Called when a unit's process becomes ready or exits. */
   readonly onChange: (unit: string, state: UnitState['state']) => void;
 };
 
-/** How long a boot, and its urgent unit, wait for jobs that take long. */
+/** How long a boot and its urgent unit wait for slow jobs. */
 const patienceMs = 10_000;
 
 export class Supervisor {
-  /** For agents and programs of the node, with all that systemd would tell them. */
+  /** The interface for the node's agents and programs, which reports everything that systemd would. */
   readonly manager: UnitManager;
   readonly #options: SupervisorOptions;
   readonly #units: UnitTable;
   readonly #queue: JobQueue;
-  /** Calls that end all services and go on; nothing starts meanwhile, whoever asks. */
+  /** The number of `stopAll` and `killAll` calls in progress. No unit can start while there is one. */
   #endings = 0;
 
   constructor(options: SupervisorOptions) {
@@ -45,14 +45,14 @@ export class Supervisor {
     mkdirSync(options.logFolder, { recursive: true });
   }
 
-  // The unit manager of a cloud-config.
+  // The `UnitSetup` methods that a cloud-config uses.
 
-  /** Unit files are read at each start; there is nothing to reload. */
+  /** Does nothing, because unit files are read at every start. */
   daemonReload(): Promise<void> {
     return Promise.resolve();
   }
 
-  /** Makes the links of [Install]; a unit that is not there is reported, not an error. */
+  /** Creates the links of [Install]. A missing unit is reported in `units()` instead of causing an error. */
   enable(name: string, options: { readonly runtime: boolean }): Promise<void> {
     try {
       const result = enableUnit(this.#options.root, name, options);
@@ -63,7 +63,7 @@ export class Supervisor {
     return Promise.resolve();
   }
 
-  /** A command of systemctl(1), as a cloud-config may name it. */
+  /** Runs a systemctl(1) command, such as a cloud-config may specify. */
   async command(command: string, asked: string): Promise<string> {
     const name = this.#realName(asked);
     const isUp = this.#units.isUp(name);
@@ -93,30 +93,30 @@ export class Supervisor {
     }
   }
 
-  /** Starts a unit and what it needs; what cannot run here is skipped with its reason. */
+  /** Starts a unit and its dependencies. Units that cannot run here are skipped with a reason. */
   start(name: string): Promise<JobResult> {
     if (this.#endings > 0) return Promise.resolve('canceled');
     const real = this.#realName(name);
     return this.#queueStarts([real]).get(real)?.ended ?? Promise.resolve('done');
   }
 
-  /** Stops it and the active units that need it (Requires=, BindsTo=, PartOf=), these first. */
+  /** Stops the active units that depend on this one (Requires=, BindsTo=, PartOf=), and then the unit itself. */
   stop(name: string): Promise<void> {
     return this.#stopWith(this.#realName(name), new Set());
   }
 
-  /** SIGKILL to all of it; it stays down until it is started. */
+  /** Sends SIGKILL to all of the unit's processes. The unit stays down until it is started again. */
   async kill(name: string): Promise<void> {
     await this.#units.started.get(this.#realName(name))?.running.kill();
   }
 
-  /** systemctl reset-failed: it has not failed, and its start limit begins anew. */
+  /** Clears the unit's failed state and its start limit, like `systemctl reset-failed`. */
   resetFailed(name: string): void {
     this.#units.resetLimits(name);
     this.#units.started.get(name)?.running.resetFailed();
   }
 
-  /** Units that went down with it come up again. */
+  /** Also restarts the units that were stopped with this one. */
   async restart(name: string): Promise<JobResult> {
     const down = new Set<string>();
     await this.#stopWith(name, down);
@@ -127,22 +127,22 @@ export class Supervisor {
   }
 
   /**
-   * Ends all services in the reverse of their order; nothing is left running. Gives those that did not end in
-   * their time, and were killed.
+   * Stops all services in reverse order, leaving nothing running. Returns the units that did not
+   * stop in time and were killed.
    */
   stopAll(): Promise<readonly string[]> {
     return this.#end(() => this.#stopAll());
   }
 
-  /** Units whose stop goes on. */
+  /** The units that are currently stopping. */
   get stopping(): readonly string[] {
     const started = [...this.#units.started];
     return started.filter(([, { running }]) => running.isStopping).map(([name]) => name);
   }
 
   /**
-   * SIGKILL to everything, and no restart: the machine lost its power. The next boot knows nothing of how
-   * often units were started before.
+   * Simulates a power loss by sending SIGKILL to everything, without restarts. Also resets the
+   * start limits for the next boot.
    */
   killAll(): Promise<void> {
     return this.#end(async () => {
@@ -151,15 +151,15 @@ export class Supervisor {
     });
   }
 
-  /** SIGSTOP or SIGCONT to everything. */
+  /** Sends SIGSTOP or SIGCONT to all processes. */
   signalAll(signal: 'SIGSTOP' | 'SIGCONT'): void {
     for (const { running } of this.#units.started.values()) running.signal(signal);
   }
 
   /**
-   * As an operating system boots: what the targets want and `options` add, and what the commands of a
-   * cloud-config start, these one after another. A job that takes long holds up neither the urgent unit
-   * behind it in the list nor the boot: it goes on.
+   * Boots the node. Starts the units that the targets want and that `options` adds, and the units
+   * of the cloud-config's `commands` one after another. A slow job keeps running, but delays
+   * neither the boot nor an urgent unit that follows it in the list.
    */
   async boot(commands: readonly UnitCommand[] = [], options: BootOptions = {}): Promise<void> {
     this.#units.activity.beginAnew();
@@ -182,7 +182,7 @@ export class Supervisor {
     }
   }
 
-  /** Units of the last boot whose files were below /run. */
+  /** Forgets units of the previous boot whose files were under /run and are now gone. */
   #forgetGone(): void {
     for (const name of [...this.#units.started.keys()]) {
       const isGone = filesOfUnit(this.#options.root, name).length === 0;
@@ -198,7 +198,6 @@ export class Supervisor {
     return this.#units.states(this.#queue.waiting());
   }
 
-  /** Other names of a unit mean the same one. */
   #realName(name: string): string {
     return realName(this.#options.root, name);
   }
@@ -249,7 +248,7 @@ export class Supervisor {
     return transaction.queue(names, listed);
   }
 
-  /** False when some still go on after a while. */
+  /** Returns false if some jobs are still running after `slowJobTimeoutMs`. */
   async #endSoon(jobs: Jobs): Promise<boolean> {
     let timer: Timer | undefined;
     const late = new Promise<false>((resolve) => {
@@ -273,7 +272,7 @@ export class Supervisor {
     for (const other of next[state]) void this.start(other);
   }
 
-  /** Units with StopWhenUnneeded= that this one has used, and that no other one does. */
+  /** Returns the units with StopWhenUnneeded= that `name` depended on and that no other unit needs. */
   #unneededWithout(name: string): readonly string[] {
     const uses = ['Requires', 'Requisite', 'BindsTo', 'Wants'] as const;
     const relations = this.#units.started.get(name)?.relations;
@@ -284,7 +283,7 @@ export class Supervisor {
     });
   }
 
-  /** Units that need each other stop once; `visited` gets the names of all. */
+  /** `visited` collects the names of all stopped units, so that units in a dependency cycle stop only once. */
   async #stopWith(name: string, seen: Set<string>): Promise<void> {
     seen.add(name);
     for (const other of this.#units.stoppedWith(name)) {
@@ -294,7 +293,7 @@ export class Supervisor {
     await this.#units.started.get(name)?.running.stop();
   }
 
-  /** Also the units that are told to reload with it; what they make of that is theirs. */
+  /** Also reloads the units to which the reload propagates. Their results are ignored. */
   async #reload(name: string): Promise<JobResult> {
     const others = this.#units.reloadedWith(name);
     const result = (await this.#units.started.get(name)?.running.reload()) ?? 'failed';

@@ -1,4 +1,5 @@
-// What the supervisor knows of the units of its node: those that were started, and why others were not.
+// The supervisor's record of a node's units, covering those that were started and the reasons why
+// others were not.
 import type { Clock } from '@corral/kit';
 import type { Activity } from '../kinds/passive-unit.js';
 import type { RunningUnit } from '../kinds/running-unit.js';
@@ -30,7 +31,7 @@ export class UnitTable {
     return word === 'active' || word === 'activating';
   }
 
-  /** The units that are up and name this one in one of these options. */
+  /** Returns the running units that list `name` in one of `options`. */
   dependents(name: string, options: readonly Relation[]): readonly string[] {
     return [...this.started].flatMap(([other, { relations }]) =>
       other !== name &&
@@ -41,38 +42,41 @@ export class UnitTable {
     );
   }
 
-  /** The units that are up and stop when this one is stopped. */
+  /** Returns the running units that must stop when `name` is stopped. */
   stoppedWith(name: string): readonly string[] {
     const options = ['Requires', 'Requisite', 'BindsTo', 'PartOf', 'StopPropagatedFrom'] as const;
     return this.#toldWith(name, options, 'PropagatesStopTo');
   }
 
-  /** The units that are up and reload when this one is reloaded. */
+  /** Returns the running units that must reload when `name` is reloaded. */
   reloadedWith(name: string): readonly string[] {
     return this.#toldWith(name, ['ReloadPropagatedFrom'], 'PropagatesReloadTo');
   }
 
-  /** They name this one in `options`, or it names them in `forwardOption`. */
+  /** Returns the running units that list `name` in `options`, or that `name` lists in `forwardOption`. */
   #toldWith(name: string, options: readonly Relation[], own: Relation): readonly string[] {
     const named = this.started.get(name)?.relations[own] ?? [];
     const others = named.filter((other) => this.isUp(other));
     return [...new Set([...this.dependents(name, options), ...others])];
   }
 
-  /** Of the active socket units that start this service. */
+  /** Returns the sockets of the active socket units that trigger this service. */
   socketsFor(name: string): readonly PassedSocket[] {
     return [...this.started.values()].flatMap(({ running }) =>
       running.trigger?.unit === name ? (running.passed ?? []) : [],
     );
   }
 
-  /** The unit cannot start; `result` is that of its job. */
+  /** Records that the unit cannot start, and returns `result` as the result of its job. */
   refuse<T extends JobResult>(name: string, state: Refusal['state'], reason: string, result: T): T {
     this.#refusals.set(name, { state, reason });
     return result;
   }
 
-  /** Its files are looked at anew: `warnings` are of what they say and what does not count. */
+  /**
+   * Records a new inspection of the unit's files, which clears any rejection. `warnings` lists the
+   * ignored settings.
+   */
   look(name: string, warnings: readonly string[]): void {
     this.#refusals.delete(name);
     this.#warnings.set(name, warnings);
@@ -82,12 +86,12 @@ export class UnitTable {
     return this.#refusals.get(name);
   }
 
-  /** Those that were started, or asked for in vain. */
+  /** The names of all units that were started or rejected. */
   names(): readonly string[] {
     return [...new Set([...this.started.keys(), ...this.#refusals.keys()])].sort();
   }
 
-  /** The unit has no files any more, and is down. */
+  /** Call this once the unit is down and its files are gone. */
   forget(name: string): void {
     this.started.delete(name);
     this.#refusals.delete(name);
@@ -95,7 +99,7 @@ export class UnitTable {
     this.#limits.delete(name);
   }
 
-  /** Calls back with the name of each unit that may be in another state. */
+  /** Calls `listener` with the name of each unit whose state may have changed. */
   onChange(listener: (name: string) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
@@ -113,13 +117,13 @@ export class UnitTable {
     return limit;
   }
 
-  /** All start limits begin anew, or that of one unit. */
+  /** Resets the start limit of one unit, or of all. */
   resetLimits(name?: string): void {
     if (name === undefined) this.#limits.clear();
     else this.#limits.delete(name);
   }
 
-  /** `waiting` are the units whose start waits for others. */
+  /** `waiting` maps each queued unit to the units that it waits for. */
   states(waiting: ReadonlyMap<string, readonly string[]>): readonly UnitState[] {
     const states = new Map<string, UnitState>();
     for (const [name, { running }] of this.started) {
@@ -134,7 +138,7 @@ export class UnitTable {
       states.set(name, { name, state: 'inactive', reason, pid: undefined });
     }
     return [...states.values()].map((state) => {
-      // What made it fail is in the reason already.
+      // Omit a warning that is already part of the failure reason.
       const warnings = (this.#warnings.get(state.name) ?? []).filter(
         (one) => state.reason?.includes(one) !== true,
       );
@@ -145,7 +149,7 @@ export class UnitTable {
 
 const none: Activity = { isUp: false, count: 0, begunAt: undefined, endedAt: undefined };
 
-/** When units were up last. */
+/** Tracks when units last started and stopped. */
 class UnitActivity {
   readonly #clock: Clock;
   readonly #units = new Map<string, Activity>();
@@ -160,7 +164,7 @@ class UnitActivity {
     return this.#bootedAt;
   }
 
-  /** The node boots. */
+  /** Called when the node boots. */
   beginAnew(): void {
     this.#bootedAt = this.#clock.now();
     this.#units.clear();

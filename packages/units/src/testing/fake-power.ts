@@ -1,7 +1,8 @@
-// A node that only notes down what is asked of it.
+// A `NodePower` that only records the requests that it receives.
 import type { NodePower } from '../control/node-control.js';
 
 export class FakePower implements NodePower {
+  /** The requests received so far, in order. */
   readonly asked: string[] = [];
 
   reboot(): Promise<void> {

@@ -1,21 +1,22 @@
-// Units that exist only in a list: starts and stops succeed at once, and a test says what else happens.
+// An in-memory `UnitManager`. Starts and stops succeed immediately, and tests simulate other
+// changes with `set`.
 import { UnitError } from '../files/unit-file.js';
 import { checkUnitName } from '../files/unit-name.js';
 import { stateWords, unknownUnit } from '../manager/unit-manager.js';
 import type { UnitManager, UnitStatus } from '../manager/unit-manager.js';
 
 export class FakeUnits implements UnitManager {
-  /** "load UNIT", "start UNIT", "daemon-reload", …, as they came. */
+  /** The calls in order, such as "load UNIT", "start UNIT" and "daemon-reload". */
   readonly calls: string[] = [];
-  /** What is in the files. */
+  /** The contents of the unit files, by unit name. */
   readonly files = new Map<string, string>();
-  /** What daemonReload() read. */
+  /** The contents as of the last `daemonReload`. */
   readonly #known = new Map<string, string>();
   readonly #units = new Map<string, UnitStatus>();
   readonly #listeners = new Set<(unit: UnitStatus) => void>();
   #pid = 1000;
 
-  /** Something happens to a unit by itself, as when its program ends. */
+  /** Simulates a spontaneous change of a unit, such as its program exiting. */
   set(unit: string, change: Partial<UnitStatus>): void {
     const before = stateWords(this.#statusOf(unit));
     const status = { ...this.#statusOf(unit), ...change };
@@ -24,7 +25,7 @@ export class FakeUnits implements UnitManager {
     for (const listener of [...this.#listeners]) listener(status);
   }
 
-  /** The text with which a start would run the unit. */
+  /** Returns the text that the unit would run with if it were started now. */
   textOf(unit: string): string | undefined {
     return this.#known.get(unit);
   }

@@ -1,4 +1,4 @@
-// What every manager of units does, whatever runs them. Each rule leaves no unit behind.
+// Contract tests that every `UnitManager` must pass. Each one removes the units that it creates.
 import assert from 'node:assert/strict';
 import { poll, systemClock } from '@corral/kit';
 import { stateWords } from '../manager/unit-manager.js';
@@ -6,7 +6,7 @@ import type { UnitManager, UnitStatus } from '../manager/unit-manager.js';
 
 export type ManagerRule = {
   readonly name: string;
-  /** Rejects with an AssertionError where the manager breaks it. */
+  /** Rejects with an AssertionError if the manager violates the contract. */
   readonly check: (units: UnitManager) => Promise<void>;
 };
 
@@ -97,7 +97,7 @@ export const managerRules: readonly ManagerRule[] = [
   },
 ];
 
-/** Waits until the unit is in this state, and gives all that is known of it. */
+/** Waits until the unit is in `state`, and returns its status. */
 function reaches(units: UnitManager, state: string): Promise<UnitStatus> {
   const attempt = async (): Promise<UnitStatus | undefined> =>
     (await units.states([unit])).find((one) => stateWords(one) === state);

@@ -1,10 +1,10 @@
-// Calendars of timers. The times in the table are those of systemd-analyze(1), version 252.
+// Calendar expressions of timers. The expected times come from systemd-analyze(1), version 252.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseCalendar } from '../../src/calendar/calendar.js';
 import { nextElapse } from '../../src/calendar/next-elapse.js';
 
-/** "2026-12-20 13:54:10, …": the next three times in UTC. */
+/** Returns the next three matching times in UTC, formatted as "2026-12-20 13:54:10, …". */
 function nextThree(text: string, base: number, zone = 'UTC'): string {
   const calendar = parseCalendar(text)!;
   const times: string[] = [];

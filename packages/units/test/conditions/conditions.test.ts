@@ -1,4 +1,4 @@
-// Conditions on what a node is: they decide on units that must not run twice.
+// Conditions on the node's properties, such as those that keep a unit from running twice.
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-// The units of a node through its socket.
+// Managing a node's units through its control socket.
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { sendCall } from '@corral/kit';
@@ -11,7 +11,7 @@ import { serveControl } from '../../src/control/serve-control.js';
 import type { UnitManager } from '../../src/manager/unit-manager.js';
 import { nodeRoot, until } from '../node-root.js';
 
-/** A node whose socket lies deeper than a socket may: homes can be long. */
+/** The socket's path exceeds the length limit for Unix sockets, as it can in a long home directory. */
 async function served(units?: UnitManager) {
   const node = nodeRoot();
   const socket = join(node.path, 'long'.repeat(30), 'units', 'socket');
@@ -60,7 +60,7 @@ describe('a program of a node', () => {
     units.set('a.service', { subState: 'first' });
     await until('the first state', () => heard.includes('first'));
 
-    // All in one turn of the process, which reads nothing meanwhile.
+    // All changes happen in one event-loop iteration, so the client cannot read in between.
     for (let i = 0; i < 20_000; i += 1) units.set('a.service', { subState: `state ${i}` });
     units.set('a.service', { subState: 'last' });
     await until('the last state', () => heard.includes('last'));

@@ -1,4 +1,4 @@
-// Files of units have a size limit, and below it any content is read in one pass.
+// Unit files have a size limit, and any content within the limit is parsed in a single pass.
 import { expect, it } from 'vitest';
 import { loadUnit } from '../../src/files/load.js';
 import { checkUnitText } from '../../src/options/check-text.js';

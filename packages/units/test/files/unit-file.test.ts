@@ -91,7 +91,7 @@ describe('values', () => {
     ['1d 1w', 691_200_000],
     ['20us', 0.02],
     ['infinity', Infinity],
-    // As systemd 252 reads them (systemd-analyze timespan).
+    // Results from systemd 252 (systemd-analyze timespan).
     ['.5s', 500],
     ['5\u00b5s', 0.005],
     ['5 \u03bcs', 0.005],

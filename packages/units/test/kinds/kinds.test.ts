@@ -1,9 +1,9 @@
-// Units that run no process of their own: targets, and those that cannot be had.
+// Targets, other units without a process, and the unit types that process nodes do not support.
 import { describe, expect, it } from 'vitest';
 import { fakeNode } from '../node-root.js';
 import type { FakeNode } from '../node-root.js';
 
-/** By name; a service without a text runs a program of its name. */
+/** Creates a node with the given units. Each service runs a program named after it. */
 function world(units: Readonly<Record<string, string>>): FakeNode {
   const node = fakeNode();
   for (const [name, text] of Object.entries(units)) {

@@ -1,11 +1,14 @@
-// Path units: what happens below the root of a node starts their services.
+// Path units, which start their services on file system events under the node's root.
 import { appendFileSync, mkdirSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { fakeNode } from '../node-root.js';
 import type { NodeRoot } from '../node-root.js';
 
-/** a.path with these lines, which is active, and a.service, which runs until it is ended. */
+/**
+ * Creates a node with an active a.path that has these lines, and an a.service that runs until the
+ * test makes it exit.
+ */
 async function world(lines: string, before: (node: NodeRoot) => void = () => undefined) {
   const node = fakeNode();
   node.unit('a.service', '[Service]\nExecStart=/a\n');
@@ -13,7 +16,7 @@ async function world(lines: string, before: (node: NodeRoot) => void = () => und
   before(node);
   await node.supervisor.start('a.path');
   return Object.assign(node, {
-    /** Time goes on, and the paths are looked at; gives how often the service was started so far. */
+    /** Advances the clock so that the paths are polled. Returns the number of service starts so far. */
     async startsAfter(ms = 1_000) {
       await node.clock.advance(ms);
       return node.processes.events.filter((event) => event === 'start /a').length;

@@ -1,4 +1,4 @@
-// Socket units, with real sockets at an address of the test's own and a real service.
+// Socket units, with a real service and real sockets on an address reserved for this test.
 import { createSocket } from 'node:dgram';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -12,7 +12,7 @@ import type { NodeRoot } from '../node-root.js';
 const address = `127.8.${1 + (await ownNumber())}.1`;
 const port = 4100;
 
-/** It answers each connection with what it was given, and writes each datagram into its log. */
+/** A service that responds to each connection with its LISTEN_* variables, and logs each datagram. */
 const program = `
 const { LISTEN_FDS, LISTEN_FDNAMES, LISTEN_PID } = process.env;
 const facts = [LISTEN_FDS, LISTEN_FDNAMES, LISTEN_PID === String(process.pid)].join(' ');
@@ -22,7 +22,7 @@ for (let fd = 3; fd < 3 + Number(LISTEN_FDS); fd += 1) {
   } else require('node:net').createServer((socket) => socket.end(facts)).listen({ fd });
 }`;
 
-/** a.socket with these lines, and a.service with that program. */
+/** Creates a node with an a.socket that has these lines, and an a.service that runs `program`. */
 function world(lines: string, service = `ExecStart=${process.execPath} /%p.js`): NodeRoot {
   const node = nodeRoot({ mapping: { ...plainMapping, address } });
   node.put('a.js', program);

@@ -1,11 +1,14 @@
-// Timers, on a clock that only the test moves: it begins on Sun 2020-09-13 12:26:40 UTC.
+// Timer units, on a manual clock that starts at Sun 2020-09-13 12:26:40 UTC.
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { runSystemctl } from '../../src/programs/systemctl/run.js';
 import { fakeNode } from '../node-root.js';
 
-/** a.timer with these lines, and a.service, whose program ends at once. */
+/**
+ * Creates a node with an a.timer that has these lines, and an a.service whose program by default
+ * exits immediately.
+ */
 function world(lines: string, service = 'Type=oneshot') {
   const node = fakeNode();
   const { processes } = node;
@@ -13,7 +16,7 @@ function world(lines: string, service = 'Type=oneshot') {
   node.unit('a.timer', `[Timer]\n${lines}\n[Install]\nWantedBy=timers.target\n`);
   if (service === 'Type=oneshot') processes.ends('/a', {});
   return Object.assign(node, {
-    /** How often the service of the timer was started. */
+    /** The number of times that the timer's service was started. */
     starts: () => processes.events.filter((event) => event === 'start /a').length,
     stateOfTimer: () => node.subStateOf('a.timer'),
   });

@@ -1,5 +1,5 @@
-// systemctl(1) as a manager of units, with answers that systemd 252 gave. The tests of containers ask
-// systemd itself.
+// The systemctl(1) unit manager, against output recorded from systemd 252. The container tests use
+// a real systemd.
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ ActiveExitTimestamp=
 InactiveEnterTimestamp=
 `;
 
-/** `results` are by the beginning of a command line; the rest succeeds. */
+/** `results` is keyed by command line prefix. All other commands succeed. */
 function answering(answers: Readonly<Record<string, Finished>>) {
   const ran: string[] = [];
   const units = systemctlUnits((program, words) => {

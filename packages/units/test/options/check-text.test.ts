@@ -1,4 +1,5 @@
-// What systemd will not take of a unit's text, with the line. (The corpus of cloudinit has more.)
+// The problems that systemd would have with a unit's text, with line numbers. The cloudinit
+// package's corpus has more cases.
 import { describe, expect, it } from 'vitest';
 import { checkUnitText } from '../../src/options/check-text.js';
 

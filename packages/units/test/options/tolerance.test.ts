@@ -1,4 +1,4 @@
-// Units as people write them: what systemd ignores with a warning costs nothing but the warning.
+// Common mistakes in units. Whatever systemd ignores with a warning must cause only a warning here too.
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';

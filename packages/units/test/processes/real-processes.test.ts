@@ -1,4 +1,4 @@
-// A few real processes: what policy cannot show.
+// Behavior that can only be tested with real processes.
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -11,7 +11,7 @@ import { machineProcesses } from '../../src/processes/processes.js';
 import { nodeRoot, plainMapping, until } from '../node-root.js';
 import type { NodeRoot } from '../node-root.js';
 
-/** What its programs said. */
+/** Returns the unit's log without the supervisor's lines. */
 function logOf(node: NodeRoot, name: string): string {
   return node.logOf(name).replace(/^\{"time":.*"pkg":"units".*\n/gm, '');
 }

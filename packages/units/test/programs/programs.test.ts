@@ -1,4 +1,4 @@
-// systemctl and journalctl for the units of a node: what they print, and their exit codes.
+// The output and exit codes of a node's systemctl and journalctl.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { systemClock } from '@corral/kit';
@@ -16,7 +16,7 @@ import type { NodeRoot } from '../node-root.js';
 
 type Said = { readonly code: number; readonly out: string; readonly err: string };
 
-/** Programs of a node, which find it and its clock around them. */
+/** Adds helpers that run the node's programs against its control interface and `clock`. */
 function programsOf<T extends NodeRoot>(node: T, clock: Clock) {
   const surroundings = (said: { out: string; err: string }): Surroundings => ({
     control: node.control,
@@ -25,7 +25,7 @@ function programsOf<T extends NodeRoot>(node: T, clock: Clock) {
     stdout: (text) => void (said.out += text),
     stderr: (text) => void (said.err += text),
   });
-  /** `journalctl` where the line begins so, otherwise `systemctl`. */
+  /** Runs `journalctl` if the line starts with that word, and otherwise `systemctl`. */
   const run = async (line: string): Promise<Said> => {
     const said = { out: '', err: '' };
     const [first, ...rest] = line.split(' ');
@@ -48,7 +48,7 @@ const install = '[Install]\nWantedBy=multi-user.target\n';
 describe('systemctl of a node', () => {
   it.each(managerRules)('serves programs that know only systemd: $name', async ({ check }) => {
     await using node = programsOf(nodeRoot(), systemClock);
-    // Those write unit files by themselves.
+    // That manager writes and removes unit files itself, with sh and rm.
     const run: Run = async (program, words, { input = '' } = {}) => {
       const place = join(node.path, words.at(-1) ?? '');
       if (program === 'rm') rmSync(place, { force: true });
@@ -214,7 +214,7 @@ ${localTime('2026-01-02T03:04:05Z')} n1 up: hello
   });
 });
 
-/** Jan 02 03:04:05 */
+/** Formats a time like `Jan 02 03:04:05` in the local time zone. */
 function localTime(time: string): string {
   const [, month, day, , clock] = new Date(time).toString().split(' ');
   return `${month} ${day} ${clock}`;

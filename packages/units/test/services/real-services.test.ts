@@ -1,4 +1,5 @@
-// Services with real programs: limits, places of their output, sockets, and what leaves its group.
+// Services with real programs, covering limits, output redirection, notify sockets and processes
+// that leave their group.
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isAlive } from '@corral/kit';

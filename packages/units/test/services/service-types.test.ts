@@ -1,5 +1,4 @@
-// When a service is up, and which of its processes is the main one, with processes that exist in a list
-// only.
+// Readiness and main process detection for each service type, with fake processes.
 import { describe, expect, it } from 'vitest';
 import { serviceNode, settled } from '../node-root.js';
 
@@ -50,7 +49,7 @@ describe('Type=forking', () => {
   it('fails where no PIDFile= comes, and ends what was started', async () => {
     await using node = world('Type=forking\nPIDFile=/run/a.pid\nTimeoutStartSec=3\nExecStart=/a');
     node.processes.forks('/a', '/one');
-    // Somebody else's process is none of the service.
+    // A process outside the service must not be accepted.
     node.put('run/a.pid', `${process.pid}\n`);
 
     const start = node.supervisor.start('a.service');

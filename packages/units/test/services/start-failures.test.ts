@@ -1,4 +1,5 @@
-// Failures that end a start before the program runs, and what Restart= makes of them. (systemd.service(5), Restart=)
+// Failures that end a start before the program runs, and how Restart= treats them.
+// (systemd.service(5), Restart=)
 import { describe, expect, it } from 'vitest';
 import { nodeRoot, serviceNode, settled } from '../node-root.js';
 
@@ -27,7 +28,7 @@ describe('a start ends early for', () => {
     ['ExecStart=/a\nRuntimeDirectory=file/below', 'exit-code', '++---'],
     ['ExecStart=/missing\nRestartPreventExitStatus=203', 'exit-code', '-----'],
     ['ExecStart=/a\nWorkingDirectory=/none\nRestartForceExitStatus=200', 'exit-code', '+++++'],
-    // Nothing that comes later makes it right.
+    // A restart cannot fix an unknown specifier.
     ['ExecStart=/a %z', 'resources', '-----'],
   ])('%j, with the result %s', async (lines, result, wanted) => {
     const policies = ['always', 'on-failure', 'on-abnormal', 'on-abort', 'no'];

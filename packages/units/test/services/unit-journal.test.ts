@@ -1,4 +1,4 @@
-// What the supervisor itself says in the log of a unit: whether it ran, and how that ended.
+// The supervisor's own messages in a unit's log, which record its starts and exits.
 import { expect, it } from 'vitest';
 import { nodeRoot, serviceNode, settled } from '../node-root.js';
 

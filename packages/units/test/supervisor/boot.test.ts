@@ -1,4 +1,4 @@
-// The boot of a node: jobs in their order, and what happens when one does not end.
+// Booting a node, including job ordering and jobs that never finish.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -6,7 +6,10 @@ import type { UnitCommand } from '../../src/supervisor/boot.js';
 import { fakeNode } from '../node-root.js';
 import type { FakeNode } from '../node-root.js';
 
-/** Oneshots by name, with these lines of [Unit]; and a store that says when it is ready. */
+/**
+ * Creates a node with a oneshot for each name, with the given [Unit] lines, and an etcd2.service
+ * that signals readiness.
+ */
 function world(units: Readonly<Record<string, string>>): FakeNode {
   const node = fakeNode();
   for (const [name, text] of Object.entries(units)) {

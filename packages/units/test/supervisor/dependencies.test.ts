@@ -1,4 +1,4 @@
-// Order and dependencies between units, with processes that exist in a list only.
+// Ordering and dependencies between units, with fake processes.
 import { describe, expect, it } from 'vitest';
 import { fakeNode, settled } from '../node-root.js';
 import type { FakeNode } from '../node-root.js';

@@ -1,4 +1,4 @@
-// Stops and kills that come while something else goes on, with processes that exist in a list only.
+// Stops, kills, pauses and timeouts that interrupt another operation, with fake processes.
 import { describe, expect, it } from 'vitest';
 import { serviceNode } from '../node-root.js';
 

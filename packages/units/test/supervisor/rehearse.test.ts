@@ -1,4 +1,4 @@
-// What is told of a boot beforehand is what the supervisor then does.
+// A dry run of a boot must predict what the supervisor then does.
 import { expect, it } from 'vitest';
 import { rehearseBoot } from '../../src/supervisor/rehearse.js';
 import { fakeNode, plainMapping } from '../node-root.js';

@@ -1,4 +1,4 @@
-// What units say about others besides order and needs, with processes that exist in a list only.
+// Relations between units beyond ordering and requirements, with fake processes.
 import { describe, expect, it } from 'vitest';
 import { fakeNode, settled } from '../node-root.js';
 

@@ -1,4 +1,4 @@
-// The supervisor as a manager of units.
+// The supervisor's implementation of `UnitManager`.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { managerRules } from '@corral/units/testing';
@@ -68,7 +68,7 @@ describe('the supervisor', () => {
       'deactivating/stop-sigkill',
       'failed/failed',
     ]);
-    // `corral status` has fewer words.
+    // `corral status` shows only the simplified states.
     expect(node.changes.map((change) => change.split(' ')[1])).toEqual([
       'activating',
       'active',

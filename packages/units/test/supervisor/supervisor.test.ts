@@ -1,4 +1,4 @@
-// The supervisor with processes that exist in a list only, and a clock that moves when told to.
+// The supervisor, with fake processes and a manual clock.
 import { describe, expect, it } from 'vitest';
 import { fakeNode, serviceNode, settled } from '../node-root.js';
 

@@ -1,5 +1,5 @@
-// Unit files as people write them for fleet: the program of their image is a stand-in. They run as they are,
-// or are refused with line and reason.
+// Realistic fleet unit files, with a fake program in place of the image runner. Each must run
+// unmodified, or be rejected with a line number and a reason.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -21,7 +21,7 @@ it('a web server in an image and its sidekick run, and stop together', async () 
   const start = node.processes.start.bind(node.processes);
   node.processes.start = (request) => {
     const started = start(request);
-    // All commands of the stand-in end, but for that which runs the image.
+    // Every command of the fake exits immediately, except the one that runs the image.
     if (words.includes(request.words.join(' '))) node.processes.endLast({ code: 0 });
     return started;
   };

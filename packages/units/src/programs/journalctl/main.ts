@@ -1,10 +1,10 @@
-// The journalctl process.
+// The entry point of journalctl.
 import { noNode, surroundingsOf } from '../program.js';
 import { runJournalctl } from './run.js';
 
 const end = new AbortController();
 process.once('SIGINT', () => end.abort());
-// Nobody reads any more.
+// The reader has closed the pipe.
 process.stdout.on('error', () => process.exit(0));
 
 const surroundings = surroundingsOf(process);

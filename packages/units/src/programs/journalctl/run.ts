@@ -1,4 +1,4 @@
-// journalctl(1) for the units of a node: what they and the supervisor wrote.
+// Implements journalctl(1) for a node's units, showing the output of the units and the supervisor.
 import type { Clock } from '@corral/kit';
 import type { NodeControl } from '../../control/node-control.js';
 import { formatEntry, formats } from '../journal-entries.js';
@@ -17,7 +17,7 @@ const options = {
   output: { type: 'string', short: 'o' },
   reverse: { ...boolean, short: 'r' },
   quiet: { ...boolean, short: 'q' },
-  // These change nothing here: there is no pager, no catalogue, and each line is whole.
+  // Accepted but ignored. There is no pager or catalog, and lines are never truncated.
   'no-pager': boolean,
   'pager-end': { ...boolean, short: 'e' },
   catalog: { ...boolean, short: 'x' },
@@ -25,7 +25,7 @@ const options = {
   all: { ...boolean, short: 'a' },
 } as const;
 
-/** The exit code. With --follow it goes on until the signal is aborted. */
+/** Returns the exit code. With --follow, runs until `signal` is aborted. */
 export function runJournalctl(
   words: readonly string[],
   surroundings: Surroundings,
@@ -68,11 +68,11 @@ export function runJournalctl(
   });
 }
 
-/** The logs of units, each read up to some place. */
+/** Reads the logs of several units, and remembers the position in each. */
 class Logs {
   readonly #logs: NodeControl['logs'];
   readonly #clock: Clock;
-  /** A last line without an end counts, since nothing is read after it. */
+  /** If set, nothing will be read later, so an unterminated last line is included. */
   readonly #isLast: boolean;
   readonly #readers = new Map<string, JournalReader>();
 
@@ -82,7 +82,7 @@ class Logs {
     this.#isLast = isLast;
   }
 
-  /** What is not read yet. */
+  /** Yields the entries that have not been read yet. */
   more(units: readonly string[]): AsyncGenerator<readonly Entry[], void, undefined> {
     const now = this.#clock.wallTime();
     const readers = units.map((unit) => {
@@ -93,7 +93,7 @@ class Logs {
     return inOrder(readers);
   }
 
-  /** The last entries of all together. */
+  /** Returns the last `count` entries across all the units. */
   async last(
     units: readonly string[],
     count: number,

@@ -28,7 +28,7 @@ export const fileVerbs: Readonly<Record<string, Verb>> = {
 
 async function change(
   verb: 'enable' | 'disable' | 'mask' | 'unmask',
-  /** What --now adds. */
+  /** The job to run with --now. */
   command: 'start' | 'stop' | undefined,
   asked: Asked,
 ): Promise<number> {
@@ -59,7 +59,7 @@ function describe({ link, target }: LinkChange): string {
   return target === undefined ? `Removed "${link}".\n` : `Created symlink ${link} → ${target}.\n`;
 }
 
-/** 0 when one of them is enabled, or need not be. */
+/** Exits with 0 if any of the units is enabled or needs no enabling. */
 async function isEnabled(asked: Asked): Promise<number> {
   const { control, options, stdout, stderr } = asked;
   let isAny = false;

@@ -1,4 +1,4 @@
-// The verbs of systemctl(1) that start and stop units, and wait for that.
+// The verbs of systemctl(1) that start and stop units and wait for the result.
 import { errorMessage } from '@corral/kit';
 import type { UnitStatus } from '../../manager/unit-manager.js';
 import { expandNames } from '../program.js';
@@ -7,7 +7,7 @@ import type { Asked, Verb } from './options.js';
 
 const codes = { failed: 1, notApplicable: 3, notFound: 5 } as const;
 
-/** As systemctl explains the result of a unit. */
+/** systemctl's wording for each unit result. */
 const reasons: Readonly<Record<string, string>> = {
   'exit-code': 'the control process exited with error code',
   signal: 'a fatal signal was delivered to the control process',
@@ -33,7 +33,7 @@ export const jobVerbs: Readonly<Record<string, Verb>> = {
   'reset-failed': resetFailed,
 };
 
-/** All at once, as systemctl does; the last failure gives the exit code. */
+/** Runs all jobs concurrently, as systemctl does. The last failure determines the exit code. */
 export async function runJobs(
   command: string,
   words: readonly string[],
@@ -65,13 +65,13 @@ async function runJob(command: string, name: string, asked: Asked): Promise<numb
   }
   const job = control.units.command(command, name);
   if (options['no-block'] === true) {
-    // It goes on when this program has ended.
+    // The job continues after this program exits.
     job.catch(() => undefined);
     await control.units.states([name]);
     return 0;
   }
   const result = await job;
-  // Nothing happens where a condition of the unit does not hold.
+  // A unit whose condition is not met is skipped, which counts as success.
   if (result === 'done' || (result === 'skipped' && (await isLoaded(name, asked)))) return 0;
   stderr(`${await explain(name, result, asked)}\n`);
   return codes.failed;

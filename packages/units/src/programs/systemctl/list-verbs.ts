@@ -1,4 +1,4 @@
-// The tables of systemctl(1).
+// The verbs of systemctl(1) that print tables.
 import { patternOf } from '../../files/glob.js';
 import type { UnitStatus } from '../../manager/unit-manager.js';
 import { unitNameOf } from '../program.js';
@@ -51,7 +51,7 @@ async function listUnits(asked: Asked): Promise<number> {
   return 0;
 }
 
-/** The timer that elapses next comes first. */
+/** Sorts the timers by their next elapse. */
 async function listTimers(asked: Asked): Promise<number> {
   const { control, options, stdout, clock, words } = asked;
   const now = clock.wallTime();
@@ -90,7 +90,7 @@ async function listUnitFiles(asked: Asked): Promise<number> {
   const files = (await control.files.list()).filter(
     ({ name, state }) => isAsked(name, asked) && (states?.includes(state) ?? true),
   );
-  // Without a file of presets systemd enables everything.
+  // Without a preset file, systemd enables everything.
   const rows = files.map(({ name, state }) => [
     name,
     state,
@@ -101,7 +101,7 @@ async function listUnitFiles(asked: Asked): Promise<number> {
   return files.length === 0 ? 1 : 0;
 }
 
-/** By the patterns behind the verb, and --type. */
+/** Whether the unit matches --type and the patterns that follow the verb. */
 function isAsked(name: string, { words, options }: Asked): boolean {
   const types = listed(options.type);
   if (types !== undefined && !types.some((type) => name.endsWith(`.${type}`))) return false;
@@ -110,7 +110,10 @@ function isAsked(name: string, { words, options }: Asked): boolean {
 
 type Row = readonly string[];
 
-/** Columns as wide as their longest text; the last one ends with its text. False where nothing shall follow. */
+/**
+ * Pads each column except the last to its longest cell. Returns false with --no-legend, when no
+ * footer should follow.
+ */
 function printTable({ options, stdout }: Asked, head: Row, body: readonly Row[]): boolean {
   const hasLegend = options['no-legend'] !== true;
   const rows = hasLegend ? [head, ...body] : body;

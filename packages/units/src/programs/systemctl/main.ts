@@ -1,8 +1,8 @@
-// The systemctl process.
+// The entry point of systemctl.
 import { noNode, surroundingsOf } from '../program.js';
 import { runSystemctl } from './run.js';
 
-// Nobody reads any more.
+// The reader has closed the pipe.
 process.stdout.on('error', () => process.exit(0));
 
 const surroundings = surroundingsOf(process);
@@ -10,5 +10,5 @@ if (surroundings === undefined) {
   process.stderr.write(`systemctl: ${noNode}\n`);
   process.exit(1);
 }
-// With --no-block a job still holds its connection.
+// Exit explicitly, because a job started with --no-block still holds its connection open.
 process.exit(await runSystemctl(process.argv.slice(2), surroundings));

@@ -1,4 +1,4 @@
-// The options of systemctl(1) that count on a node, and those that change nothing there.
+// The options of systemctl(1) that work on a node, and those that are accepted but ignored.
 import type { Surroundings, Values } from '../program.js';
 
 const boolean = { type: 'boolean' } as const;
@@ -20,7 +20,8 @@ export const options = {
   'no-legend': boolean,
   'no-block': boolean,
   help: { ...boolean, short: 'h' },
-  // There is no pager, no user's manager and no password; lines are whole, and files are read at each start.
+  // Ignored. There is no pager, user manager or password prompt. Lines are never truncated, and
+  // unit files are read at every start.
   'no-pager': boolean,
   full: { ...boolean, short: 'l' },
   system: boolean,
@@ -28,13 +29,13 @@ export const options = {
   'no-reload': boolean,
   'no-ask-password': boolean,
   'no-warn': boolean,
-  // Nobody is logged in who could be told, or could hold a reboot back.
+  // Ignored. There are no logged-in users to notify, or to inhibit a reboot.
   'no-wall': boolean,
   'ignore-inhibitors': { ...boolean, short: 'i' },
 } as const;
 
 export type Asked = Surroundings & {
-  /** What comes behind the verb. */
+  /** The arguments after the verb. */
   readonly words: readonly string[];
   readonly options: Values<typeof options>;
 };
@@ -42,12 +43,12 @@ export type Asked = Surroundings & {
 /** Resolves with the exit code. */
 export type Verb = (asked: Asked) => Promise<number>;
 
-/** `a,b` and a repeated option mean the same; undefined where it is not given. */
+/** Treats `a,b` like a repeated option. Returns undefined if the option was not given. */
 export function listed(values: readonly string[] | undefined): readonly string[] | undefined {
   return values?.flatMap((value) => value.split(',')).filter((value) => value !== '');
 }
 
-/** Throws where no unit is named. */
+/** Throws if no unit is named. */
 export function requireWords({ words }: Asked): readonly string[] {
   if (words.length === 0) throw new Error('Too few arguments.');
   return words;

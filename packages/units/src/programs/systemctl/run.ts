@@ -1,4 +1,4 @@
-// systemctl(1) for the units of a node: words, outputs and exit codes are the same.
+// Implements systemctl(1) for a node's units, with the same arguments, output and exit codes.
 import { UsageError, parseWords, runProgramOf } from '../program.js';
 import type { Surroundings } from '../program.js';
 import { fileVerbs } from './file-verbs.js';
@@ -14,7 +14,7 @@ const powerVerbs: Readonly<Record<string, Verb>> = {
   halt: (asked) => begin(asked, () => asked.control.power.turnOff()),
 };
 
-/** A word behind them is for firmware, or a mistake. */
+/** Rejects arguments, which would be either meant for the firmware or a mistake. */
 async function begin({ words }: Asked, act: () => Promise<void>): Promise<number> {
   if (words.length > 0) throw new Error('Too many arguments.');
   await act();
@@ -25,7 +25,7 @@ const verbs = new Map<string, Verb>(
   Object.entries({ ...jobVerbs, ...stateVerbs, ...listVerbs, ...fileVerbs, ...powerVerbs }),
 );
 
-/** Verbs of systemctl that only a systemd carries out. */
+/** Verbs of systemctl that require a real systemd. */
 const foreign = new Set(
   (
     'kill isolate clean freeze thaw edit revert link preset preset-all set-property set-default ' +
@@ -37,7 +37,7 @@ const foreign = new Set(
   ).split(' '),
 );
 
-/** The exit code. */
+/** Returns the exit code. */
 export function runSystemctl(
   words: readonly string[],
   surroundings: Surroundings,

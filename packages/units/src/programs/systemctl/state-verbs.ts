@@ -1,4 +1,4 @@
-// The verbs of systemctl(1) that say how units are.
+// The verbs of systemctl(1) that report the state of units.
 import { beginnings } from '../../manager/shown-units.js';
 import type { UnitStatus } from '../../manager/unit-manager.js';
 import { formatEntry } from '../journal-entries.js';
@@ -15,14 +15,14 @@ export const stateVerbs: Readonly<Record<string, Verb>> = {
   'is-failed': (asked) => tell(asked, ['failed'], 1),
 };
 
-/** What systemctl draws before a unit. */
+/** The symbol that systemctl prints before a unit's name. */
 function markOf({ activeState, loadState }: UnitStatus): string {
   if (activeState === 'failed') return '×';
   if (activeState === 'reloading' || activeState === 'activating') return '●';
   return activeState === 'inactive' && loadState === 'loaded' ? '○' : '●';
 }
 
-/** 0 when one of the units is in one of these states. */
+/** Prints each unit's active state. Exits with 0 if any unit is in one of `states`. */
 async function tell(asked: Asked, states: readonly string[], other: number): Promise<number> {
   const units = await namedUnits(asked, requireWords(asked));
   if (asked.options.quiet !== true) {
@@ -92,7 +92,7 @@ async function describe(unit: UnitStatus, { control, clock }: Asked): Promise<st
   ].join('');
 }
 
-/** By folder: its path, then the names in it. */
+/** Groups the paths by directory, and prints each directory followed by its file names. */
 function drawFiles(paths: readonly string[]): string {
   const folders = new Map<string, string[]>();
   for (const path of paths) {
@@ -136,7 +136,7 @@ async function show(asked: Asked): Promise<number> {
   return 0;
 }
 
-/** What the supervisor knows of all that systemd has. */
+/** The subset of systemd's unit properties that the supervisor knows. */
 function propertiesOf(
   unit: UnitStatus,
   fileState: string,

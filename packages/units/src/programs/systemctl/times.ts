@@ -1,6 +1,6 @@
-// Times as systemd writes them. (systemd.time(7))
+// Formats times as systemd does. (systemd.time(7))
 
-/** Sun 2026-12-20 11:36:48 UTC */
+/** Formats a time like `Sun 2026-12-20 11:36:48 UTC`. */
 export function timeStamp(time: number): string {
   const date = new Date(time);
   const [weekday = '', , day = '', year = '', clock = ''] = date.toString().split(' ');
@@ -14,12 +14,12 @@ const minute = 60 * second;
 const hour = 60 * minute;
 const day = 24 * hour;
 
-/** 637ms ago, 1min 5s ago, 2 days ago */
+/** For example, `637ms ago`, `1min 5s ago` or `2 days ago`. */
 export function ago(ms: number): string {
   return `${roughly(ms)} ago`;
 }
 
-/** 10h left */
+/** For example, `10h left`. */
 export function left(ms: number): string {
   return `${roughly(ms)} left`;
 }
